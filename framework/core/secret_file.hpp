@@ -16,7 +16,8 @@ namespace quadrille {
   std::string secret;
   std::getline(input, secret);
   if (secret.ends_with('\r')) secret.pop_back();
-  if (secret.empty()) throw Error(Disposition::stop, setting + ": the first line is empty in " + file.string());
+  if (secret.empty())
+    throw Error(Disposition::stop, setting + ": the first line is empty in " + file.string(), ReasonClass::technical);
   return secret;
 }
 

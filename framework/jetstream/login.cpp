@@ -2,6 +2,7 @@
 
 #include "core/percent_encoding.hpp"
 #include "core/reloaded.hpp"
+#include "core/restart_warning.hpp"
 #include "core/secret_file.hpp"
 #include "jetstream/server_url.hpp"
 #include "jetstream/translate.hpp"
@@ -99,12 +100,11 @@ void set_servers(natsOptions* options, const std::vector<ServerUrl>& urls, const
         "set the login");
 }
 
-/// A certificate and its key do not match while only one of them is renewed.
-void check_tls_file(natsStatus status, const std::string& doing) {
+/// During a renewal, a file can be incomplete, or the certificate and its key do not match.
+void check_tls_file(natsStatus status, const std::string& doing, bool is_readable) {
   if (status == NATS_OK) return;
-  const auto cause = failure_text(status);
-  throw Error(Disposition::stop, "NATS: failed to " + doing + ": " + cause,
-              cause.find("mismatch") == std::string::npos ? ReasonClass::configuration : ReasonClass::technical);
+  throw Error(Disposition::stop, "NATS: failed to " + doing + ": " + failure_text(status),
+              is_readable ? ReasonClass::technical : ReasonClass::configuration);
 }
 
 void set_tls(natsOptions* options, const std::vector<ServerUrl>& urls, const JetStreamSettings& settings) {
@@ -114,11 +114,12 @@ void set_tls(natsOptions* options, const std::vector<ServerUrl>& urls, const Jet
     check(natsOptions_SetSecure(options, true), "require TLS");
   if (!settings.tls_ca.empty())
     check_tls_file(natsOptions_LoadCATrustedCertificates(options, settings.tls_ca.c_str()),
-                   "use the setting tls-ca '" + settings.tls_ca + "'");
+                   "use the setting tls-ca '" + settings.tls_ca + "'", std::ifstream(settings.tls_ca).is_open());
   if (has_certificate)
     check_tls_file(
         natsOptions_LoadCertificatesChain(options, settings.tls_certificate.c_str(), settings.tls_key.c_str()),
-        "use the settings tls-certificate '" + settings.tls_certificate + "' and tls-key");
+        "use the settings tls-certificate '" + settings.tls_certificate + "' and tls-key",
+        std::ifstream(settings.tls_certificate) && std::ifstream(settings.tls_key));
 }
 
 Options options_for(const std::string& list, const JetStreamSettings& settings) {
@@ -133,14 +134,18 @@ Options options_for(const std::string& list, const JetStreamSettings& settings) 
   return options;
 }
 
+/// A list that shares a server with the first one names the same cluster.
 std::string url_with_current_login(const JetStreamSettings& settings) {
   if (!settings.current_url) return settings.url;
-  const auto current = settings.current_url();
+  auto current = settings.current_url();
   const auto is_same_server = [](const ServerUrl& one, const ServerUrl& other) {
     return one.address == other.address && one.tls == other.tls;
   };
-  return std::ranges::equal(parse_server_urls(current), parse_server_urls(settings.url), is_same_server) ? current
-                                                                                                         : settings.url;
+  const auto servers = parse_server_urls(current);
+  if (std::ranges::find_first_of(servers, parse_server_urls(settings.url), is_same_server) != servers.end())
+    return current;
+  warn_that_restart_is_needed("nats-url", current);
+  return settings.url;
 }
 
 }  // namespace

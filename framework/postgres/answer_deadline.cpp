@@ -66,7 +66,14 @@ AnswerDeadline::Activity AnswerDeadline::activity_of(int process, std::chrono::m
         std::to_string(silence_.count() / 2) + " ms' END";
     const Rows rows(AnswerDeadline("", std::chrono::seconds(5)).execute(probe.get(), question));
     if (!rows.succeeded()) return Activity::unanswered;
-    return rows.empty() ? Activity::idle : Activity::working;
+    if (!rows.empty()) return Activity::working;
+    // After a rotation to another role, the probe sees no state of the older sessions.
+    const Rows hidden(AnswerDeadline("", std::chrono::seconds(5))
+                          .execute(probe.get(),
+                                   "SELECT FROM pg_catalog.pg_stat_activity WHERE datname = current_database() AND "
+                                   "usename <> session_user AND pid = " +
+                                       std::to_string(process)));
+    return hidden.succeeded() && !hidden.empty() ? Activity::refused : Activity::idle;
   } catch (const Error& error) {
     if (probe) return Activity::unanswered;
     for (const auto* when_full : {"too many", "slots", "no more connections"})

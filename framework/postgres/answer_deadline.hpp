@@ -32,7 +32,7 @@ class AnswerDeadline {
   enum class Activity : std::uint8_t {
     working,
     idle,
-    refused,     ///< the server is alive, but admits no further login
+    refused,     ///< the server is alive, but admits no further login as the session's role
     unanswered,  ///< the login has worked, but not the question, as at a pooler without a free connection
     unreachable,
   };

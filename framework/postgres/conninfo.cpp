@@ -1,5 +1,6 @@
 #include "postgres/conninfo.hpp"
 
+#include "core/restart_warning.hpp"
 #include "postgres/handshake.hpp"
 #include "quadrille/error.hpp"
 
@@ -46,7 +47,10 @@ Keywords with_current_login(const PostgresSettings& settings) {
                        of[of.contains("dbname") ? "dbname" : "user"]};
   };
   auto current = keywords_of(settings.current_url());
-  if (place_of(current) != place_of(keywords)) return keywords;
+  if (place_of(current) != place_of(keywords)) {
+    warn_that_restart_is_needed("database-url", text_of(current));
+    return keywords;
+  }
   for (const auto* name : {"user", "password", "sslpassword"}) {
     keywords.erase(name);
     keywords.insert(current.extract(name));

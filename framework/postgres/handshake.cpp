@@ -52,6 +52,8 @@ ConnectionHandle open_connection(const std::string& conninfo) {
   if (states.empty() || std::ranges::count(states, Disposition::retry, disposition_of) > 0)
     throw Error(Disposition::retry, text);
   if (states.front() == "42501") throw ConnectionDenied(refusal);
+  // `quadrille migrate --project` may be about to create the database.
+  if (states.front() == "3D000") throw Error(Disposition::stop, refusal, ReasonClass::technical);
   throw Error(Disposition::stop, refusal);
 }
 

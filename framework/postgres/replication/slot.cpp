@@ -99,6 +99,8 @@ std::vector<std::string> Slot::check(const std::string& conninfo) {
   if (!truth(found[6]) && truth(found[2]))
     lacks("all of max_replication_slots are taken",
           "drop an unused slot (pg_replication_slots), or ALTER SYSTEM SET max_replication_slots, then restart");
+  // A running `quadrille migrate --log-tailing` supplies the rest.
+  const auto reason = missing.empty() ? ReasonClass::technical : ReasonClass::configuration;
   if (is_replication_denied(conninfo))
     lacks("role " + role + " lacks the REPLICATION privilege",
           "ALTER ROLE \"" + role + "\" REPLICATION, or grant it the provider's replication role");
@@ -107,7 +109,7 @@ std::vector<std::string> Slot::check(const std::string& conninfo) {
   if (!truth(found[6]) && !missing.empty())
     lacks("there is no replication slot " + slot, "quadrille migrate --log-tailing");
   if (!missing.empty())
-    throw Error(Disposition::stop, "this database is not set up for log tailing (setting relay):" + missing);
+    throw Error(Disposition::stop, "this database is not set up for log tailing (setting relay):" + missing, reason);
   std::vector<std::string> warnings;
   if (found[3] == "-1")
     warnings.emplace_back(

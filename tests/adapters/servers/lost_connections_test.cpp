@@ -51,6 +51,30 @@ TEST(SilentDatabase, LetsAMigrationWorkWhoseActivityIsHidden) {
   }
 }
 
+TEST(RotatedLogin, DoesNotCutAStatementOfThePreviousRole) {
+  const support::TemporaryDatabase database;
+  sql(database.owner_url(), "CREATE ROLE successor LOGIN PASSWORD 'secret' IN ROLE quadrille_service");
+  std::atomic<bool> is_rotated = false;
+  const auto store =
+      postgres::connect({.url = database.service_url(), .silence_timeout = 1s, .current_url = [&] {
+                           return database.service_url() + (is_rotated ? " user=successor password=secret" : "");
+                         }});
+  const auto transaction = store->begin();
+  transaction->sql("SELECT 1", {});
+  is_rotated = true;
+  EXPECT_NO_THROW(transaction->sql("SELECT pg_sleep(3)", {}));
+}
+
+TEST(RotatedLogin, AsksForARestartIfItNamesAnotherDatabase) {
+  const support::TemporaryDatabase database;
+  ::testing::internal::CaptureStderr();
+  EXPECT_NE(
+      postgres::connect({.url = database.service_url(), .current_url = [] { return "dbname=other password=hidden"; }}),
+      nullptr);
+  EXPECT_THAT(::testing::internal::GetCapturedStderr(),
+              ::testing::AllOf(HasSubstr("restart the service"), Not(HasSubstr("hidden"))));
+}
+
 TEST(RefusedLogin, IsFatalOnlyAtTheStart) {
   const support::TemporaryDatabase database;
   const auto owner = database.owner_url();

@@ -121,6 +121,27 @@ TEST_F(NatsClient, KeepsADifferentTokenForEachServer) {
   EXPECT_NE(connect("first@127.0.0.1:" + std::to_string(other.port()) + ",second@" + address_), nullptr);
 }
 
+TEST_F(NatsClient, TakesARotatedLoginOnlyForTheSameCluster) {
+  const auto server = start("authorization { token: new }");
+  const auto other = "127.0.0.1:" + std::to_string(embedded::free_port());
+  EXPECT_NE(
+      jetstream::connect({.url = "old@" + address_, .current_url = [&] { return "new@" + address_ + "," + other; }}),
+      nullptr);
+  ::testing::internal::CaptureStderr();
+  EXPECT_NE(jetstream::connect({.url = "new@" + address_, .current_url = [&] { return "next@" + other; }}), nullptr);
+  EXPECT_THAT(::testing::internal::GetCapturedStderr(), HasSubstr("restart the service"));
+}
+
+TEST_F(NatsClient, AsksForARestartWhileASecretIsBeingWritten) {
+  const auto file = (folder_.path() / "secret").string();
+  for (const int expected : {set_up_is_wrong, server_is_away}) {
+    for (const auto& settings : std::vector<jetstream::JetStreamSettings>{
+             {.url = address_, .tls_ca = file}, {.url = address_, .user = "ada", .password_file = file}})
+      EXPECT_EQ(exit_code_of(error_of([&] { return jetstream::connect(settings); })), expected);
+    std::ofstream(file).close();
+  }
+}
+
 TEST_F(NatsClient, RejectsAnInvalidUrlWithoutQuotingIt) {
   const auto server = start();
   for (const auto& url : {"wss://ada:secret@" + address_, "nats://ada:secret@" + address_ + "x", std::string(" , ")}) {

@@ -62,6 +62,9 @@ TEST_F(CustomPostgres, ClassifiesLoginFailuresBySqlstate) {
   EXPECT_EQ(exit_code("right", 1ms), server_is_away);
   EXPECT_EQ(exit_code("wrong", 60s), set_up_is_wrong);
   EXPECT_EQ(exit_code("''", 60s), set_up_is_wrong);
+  EXPECT_EQ(
+      exit_code_of(error_of([&] { return postgres::connect({.url = database_.service_url() + " dbname=not_yet"}); })),
+      server_is_away);
 }
 
 TEST(ManagedPostgres, TailsTheLogWithoutASuperuserOrTheRoleCatalog) {
