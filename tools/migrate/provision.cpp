@@ -73,7 +73,8 @@ Provisioned provision(const std::string& service_url, const std::string& adminis
   work.commit();
   check_service_login(service_url,
                       "An existing role keeps its password. Put that into the settings file, or change it with "
-                      "`quadrille migrate --role-only`. Also check that pg_hba.conf admits the role");
+                      "psql's `\\password " +
+                          role + "`. Also check that pg_hba.conf admits the role");
   return {url, role};
 }
 

@@ -60,7 +60,8 @@ void add_card_containers(Edits& edits, const Project& project) {
     network_mode: service:bank
 
   # The local provider listens on loopback only, so payment shares its network. For a real provider, change
-  # QUADRILLE_BANK_URL, delete network_mode, and move `ports` to payment.
+  # QUADRILLE_BANK_URL, delete network_mode, and move `ports` to payment. Mount its token, and name that file in
+  # QUADRILLE_BANK_TOKEN_FILE.
   bank:
     <<: *image
     command: ["local-bank"]

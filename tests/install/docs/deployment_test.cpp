@@ -200,6 +200,8 @@ TEST_F(DeploymentGuide, KubernetesAcceptsTheManifestsAndTheirCommandsCompleteAnO
   )sh" + steps({1, 2, 9}) +
          "start_api_server\n" + steps({10, 7}) + R"sh(
     retry tracker_shows_the_order https://127.0.0.1:8080 --cacert production/tracker.pem
+    sed -i "s/:8080/:${ports[0]}/" production/operator.conf
+    quadrille saga list --project . --state COMPLETED
     for name in order payment shipping; do has_only_own_passwords $name production; done
 
     # Kubernetes allows no underscore in a name.
@@ -207,7 +209,7 @@ TEST_F(DeploymentGuide, KubernetesAcceptsTheManifestsAndTheirCommandsCompleteAnO
     quadrille new participant fraud_check
     cp -r ../webshop/production . && cp production/{order,fraud_check}.conf
     kubectl apply -k .
-    kubectl get {deployment,service}/card-shop-fraud-check
+    kubectl get {deployment,service,poddisruptionbudget}/card-shop-fraud-check
     sed -i s/readinessProbe/readyProbe/ kubernetes/order.yaml
     refuses 'unknown field' kubectl create --dry-run=server -f kubernetes/order.yaml
     for folder in . $SOURCE; do $SOURCE/build/conda/bin/docker-compose -f $folder/compose/compose.yaml config -q; done)sh");

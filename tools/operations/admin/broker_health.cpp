@@ -17,6 +17,7 @@ BrokerHealth broker_health(const jetstream::JetStreamSettings& settings) {
     return {
         false,
         {"JetStream is unavailable. NATS turns it off when its disk is full: free disk space and restart nats-server. "
+         "Also restart a server of version 2.9 after a reload. "
          "Otherwise check that it is enabled, that its cluster has a leader, and --nats-domain"}};
   BrokerHealth health;
   if (const auto change = jetstream::unfinished_repartitioning(info.value("/config/description"_json_pointer, "")))

@@ -16,6 +16,7 @@ resources:
   - kubernetes/tracker.yaml
 
 # The name of a Secret ends in a hash of its content, so a changed file replaces the pods that use it.
+# If a service's settings name a further file, such as a provider's token, add it to that service's list.
 secretGenerator:
   - name: tracker
     files: [production/tracker.conf, production/ca.pem, production/tracker-token, production/tracker.key, production/tracker.pem]

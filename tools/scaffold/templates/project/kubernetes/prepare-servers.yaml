@@ -1,5 +1,5 @@
 # Creates the databases and roles, applies the migrations, and then creates the stream and the consumers. It is safe to
-# repeat, and has no deadline, because a migration can take long. A Job cannot change, so delete it before each release.
+# repeat, and has no deadline, because a migration can take long. A Job cannot change, so delete it before each apply.
 apiVersion: batch/v1
 kind: Job
 metadata:

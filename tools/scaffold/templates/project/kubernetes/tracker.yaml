@@ -2,6 +2,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: tracker
+  labels: {app.kubernetes.io/name: tracker}
 spec:
   replicas: 1
   strategy: {rollingUpdate: {maxUnavailable: 0, maxSurge: 1}}
@@ -41,6 +42,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: tracker
+  labels: {app.kubernetes.io/name: tracker}
 spec:
   selector: {app.kubernetes.io/name: tracker}
   ports: [{name: https, port: 443, targetPort: https}]

@@ -2,7 +2,9 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: "@dashed_participant@"
+  labels: {app.kubernetes.io/name: "@dashed_participant@"}
 spec:
+  # All serve requests. With one partition, one handles the events; `quadrille deploy --partitions` divides them.
   replicas: 2
   strategy: {rollingUpdate: {maxUnavailable: 0, maxSurge: 1}}
   selector:
@@ -36,11 +38,22 @@ spec:
         - name: settings
           secret: {secretName: "@dashed_participant@", defaultMode: 0440}
 ---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: "@dashed_participant@"
+  labels: {app.kubernetes.io/name: "@dashed_participant@"}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: "@dashed_participant@"}
+---
 # The API has no authentication, so put a proxy in front of it before you expose it.
 apiVersion: v1
 kind: Service
 metadata:
   name: "@dashed_participant@"
+  labels: {app.kubernetes.io/name: "@dashed_participant@"}
 spec:
   selector: {app.kubernetes.io/name: "@dashed_participant@"}
   ports: [{name: http, port: 80, targetPort: http}]
