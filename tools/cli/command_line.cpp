@@ -68,7 +68,7 @@ int run_command_line(const std::string& description, const std::vector<CommandGr
     return 2;
   }
   if (std::cout.flush()) return exit_code;
-  std::cerr << "quadrille: cannot write all of the output; is the disk full?\n";
+  std::cerr << "quadrille: cannot write all of the output; the pipe is closed or the disk is full\n";
   return 2;
 }
 
