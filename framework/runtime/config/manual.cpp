@@ -16,6 +16,8 @@ class Writer {
   virtual ~Writer() = default;
   virtual void title(const std::string& name, const std::string& brief, const ManualEdition& edition) = 0;
   virtual void heading(const std::string& text) = 0;
+  /// A conventional section of a manual page, such as its synopsis.
+  virtual void section(const std::string& name) { heading(name); }
   virtual void paragraph(const std::string& text) = 0;
   virtual void example(const std::vector<std::string>& lines) = 0;
   virtual void item(const std::string& name, const std::string& takes, const std::string& text) = 0;
@@ -76,9 +78,10 @@ class Roff final : public Writer {
 
 class Markdown final : public Writer {
  public:
-  void title(const std::string& name, const std::string& brief, const ManualEdition&) override {
-    out_ << "## " << name << "\n\n" << plain(brief) << ".\n";
+  void title(const std::string& name, const std::string& /*brief*/, const ManualEdition&) override {
+    out_ << "## " << name << "\n";
   }
+  void section(const std::string& /*name*/) override { listing_ = false; }
   void heading(const std::string& text) override {
     out_ << "\n### " << text << "\n";
     listing_ = false;
@@ -261,11 +264,11 @@ std::string manual_page(const CLI::App& app, ManualFormat format, const ManualEd
   else
     writer = std::make_unique<Markdown>();
   writer->title(manual_name(app), brief_of(app), edition);
-  writer->heading("Synopsis");
+  writer->section("Synopsis");
   write_synopsis(*writer, app);
-  writer->heading("Description");
+  writer->section("Description");
   write_description(*writer, app.get_description());
-  writer->heading("Options");
+  writer->section("Options");
   write_options(*writer, app);
   const auto commands = shown_commands(app);
   const bool is_root = app.get_parent() == nullptr;

@@ -33,19 +33,24 @@ std::string flag_in(const std::string& line) {
   return line.starts_with("- `-") ? line.substr(2, line.find_first_of(" `", line.find("--")) - 2) + "`" : "";
 }
 
-/// Moves the description of each flag that means the same in many commands to a last section.
+/// Moves an optional flag's most frequent description to a last section, if several commands share it.
 std::string with_common_options(const std::string& markdown) {
-  constexpr int many = 5;
+  constexpr int several = 3;
   std::vector<std::string> lines;
-  std::map<std::string, std::map<std::string, int>> uses;  // by flag and description
+  std::map<std::string, int> uses;  // by line
   std::istringstream input(markdown + "\n");
-  for (std::string line; std::getline(input, line); lines.push_back(line)) ++uses[flag_in(line)][line];
-  std::erase_if(uses, [](const auto& flag) { return flag.second.size() > 1 || flag.second.begin()->second < many; });
+  for (std::string line; std::getline(input, line); lines.push_back(line)) ++uses[line];
+  std::map<std::string, std::string> common;  // by flag
+  for (const auto& [line, count] : uses) {
+    const auto flag = flag_in(line);
+    if (flag.empty() || count < several || line.find(" Required.") != std::string::npos) continue;
+    if (!common.contains(flag) || count > uses.at(common.at(flag))) common[flag] = line;
+  }
   std::string page;
   std::string flags;
   for (const auto& line : lines) {
-    if (uses.contains(flag_in(line))) {
-      flags += (flags.empty() ? "" : ", ") + flag_in(line);
+    if (const auto found = common.find(flag_in(line)); found != common.end() && found->second == line) {
+      flags += (flags.empty() ? "" : ", ") + found->first;
       continue;
     }
     if (line.empty() && !flags.empty())
@@ -53,7 +58,7 @@ std::string with_common_options(const std::string& markdown) {
     page += line + "\n";
   }
   page += "## Common options\n\n";
-  for (const auto& [flag, descriptions] : uses) page += descriptions.begin()->first + "\n";
+  for (const auto& [flag, line] : common) page += line + "\n";
   return page;
 }
 
