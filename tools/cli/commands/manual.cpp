@@ -2,6 +2,7 @@
 
 #include "cli/commands/commands.hpp"
 #include "core/version.hpp"
+#include "runtime/config/settings_file.hpp"
 #include "support/data/data_folder.hpp"
 
 #include <filesystem>
@@ -22,10 +23,8 @@ struct ManualOptions {
 
 /// A default that depends on where the tool is, as it is where the package puts it.
 std::string without_own_folders(std::string text) {
-  const auto own = data::folder("migrations").string();
-  for (auto at = text.find(own); at != std::string::npos; at = text.find(own))
-    text.replace(at, own.size(), "/usr/share/quadrille/migrations");
-  return text;
+  return runtime::fill_placeholder(std::move(text), data::folder("migrations").string(),
+                                   "/usr/share/quadrille/migrations");
 }
 
 /// The flag that a line of Markdown describes, in backquotes. Empty for any other line.
