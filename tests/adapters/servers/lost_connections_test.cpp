@@ -53,7 +53,8 @@ TEST(SilentDatabase, LetsAMigrationWorkWhoseActivityIsHidden) {
 
 TEST(RotatedLogin, DoesNotCutAStatementOfThePreviousRole) {
   const support::TemporaryDatabase database;
-  sql(database.owner_url(), "CREATE ROLE successor LOGIN PASSWORD 'secret' IN ROLE quadrille_service");
+  sql(database.owner_url(), "CREATE ROLE successor LOGIN PASSWORD 'secret' IN ROLE tester");
+  ASSERT_EQ(sql(database.service_url() + " user=successor password=secret", "SELECT session_user"), "successor");
   std::atomic<bool> is_rotated = false;
   const auto store =
       postgres::connect({.url = database.service_url(), .silence_timeout = 1s, .current_url = [&] {

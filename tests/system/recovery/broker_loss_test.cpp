@@ -169,7 +169,10 @@ TEST_F(RestrictedBacklog, DoesNotHideALossFromAStartingParticipant) {
   system_->process("desk").kill();
   system_->nats().start();
   grow_stream();
+  std::filesystem::remove(system_->log("desk"));
   launch("desk");
+  const auto log = content(system_->log("desk"));
+  EXPECT_LT(log.find("has lost messages"), log.find(" leases")) << "the check must precede the relay:\n" << log;
   expect_report_and_repair();
 }
 
