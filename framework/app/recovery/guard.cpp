@@ -40,7 +40,14 @@ Guard::Guard(const runtime::Part& part, Store& store, Broker& broker, const runt
     }
   };
   if (const auto reason = renew_claim(check); !reason.empty()) throw Error(Disposition::stop, reason);
-  sequences_.start();
+  sequences_.follow_checkpoints();
+  try {
+    std::vector<StreamRepair::Observation> all;
+    static_cast<void>(observe(all));  // the first rounds report a fault of the topology
+    sequences_.start(all);
+  } catch (const Error& error) {
+    log.warn(std::string("cannot check for a shortened stream yet: ") + error.what());
+  }
 }
 
 std::string Guard::renew_claim(const std::function<void()>& check) {
@@ -120,9 +127,10 @@ std::string Guard::run(runtime::Service& service, const std::stop_token& stoppin
     service.health().report("snapshot", snapshot_.run(store_));
     if (tails_log_) service.health().report("slot", slot_.run(store_));
     if (admin_.connected()) {
+      sequences_.report();
       check_streams(service, stopping);
-      sequences_.run();
     }
+    sequences_.follow_checkpoints();
     service.health().report("stream", query_text(store_, "SELECT stream_alarm FROM quadrille.identity"));
     if (auto reason = admin_.connected() ? renew_claim() : ""; !reason.empty()) return reason;
   } catch (const std::exception& error) {

@@ -2,15 +2,10 @@
 
 namespace quadrille::recovery {
 
-void SequenceCheck::start() try {
-  run();
-  for (const auto& [name, checkpoint] : checkpoints_)
-    if (const auto stream = context_.admin.stream(context_.topology, name);
-        stream && StreamRepair(context_).confirm_loss({.stream = *stream}, checkpoint))
-      shortened_.insert(name);
-  if (!shortened_.empty()) run();
-} catch (const jetstream::Forbidden& error) {
-  context_.log.warn(std::string("cannot check for a shortened stream, because ") + error.what());
+void SequenceCheck::start(const std::vector<StreamRepair::Observation>& all) {
+  for (const auto& seen : all)
+    if (StreamRepair(context_).confirm_loss(seen, checkpoints_[seen.stream.name])) shortened_.insert(seen.stream.name);
+  report();
 }
 
 bool SequenceCheck::has_news() {
@@ -19,10 +14,13 @@ bool SequenceCheck::has_news() {
   return shortened_.size() > known;
 }
 
-void SequenceCheck::run() {
+void SequenceCheck::report() {
   for (const auto& name : shortened_)
     if (!may_fetch(name)) StreamRepair(context_).report_loss(name);
   shortened_.clear();
+}
+
+void SequenceCheck::follow_checkpoints() {
   const auto& layout = context_.topology.layout;
   for (std::uint32_t shard = 0; shard < layout.streams; ++shard) {
     const auto name = layout.stream_of(shard);
@@ -34,7 +32,7 @@ void SequenceCheck::run() {
 bool SequenceCheck::may_fetch(const std::string& stream) const try {
   const auto state = context_.admin.stream(context_.topology, stream);
   if (state && state->readable) static_cast<void>(context_.admin.messages(stream, 1, 1));
-  return true;
+  return !state || state->readable;
 } catch (const jetstream::Forbidden&) {
   return false;
 }

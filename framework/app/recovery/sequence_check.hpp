@@ -11,12 +11,14 @@ class SequenceCheck {
  public:
   explicit SequenceCheck(StreamRepair::Context context) : context_(std::move(context)) {}
 
-  /// Call it before the instance publishes.
-  void start();
-  /// Whether there is a new finding for run(). It costs no request and no statement.
+  /// Makes the newest checkpoints the baseline, also those of another instance or of `quadrille recover`.
+  void follow_checkpoints();
+  /// Compares the streams with that baseline. Call it before the instance publishes.
+  void start(const std::vector<StreamRepair::Observation>& all);
+  /// Whether there is a new finding. It costs no request and no statement.
   [[nodiscard]] bool has_news();
-  /// Raises the alarm for what was found, and then follows the newest checkpoints. Safe to repeat after it has thrown.
-  void run();
+  /// Raises the alarm for the findings. Safe to repeat after it has thrown.
+  void report();
 
  private:
   [[nodiscard]] bool may_fetch(const std::string& stream) const;
