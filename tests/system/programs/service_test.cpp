@@ -156,7 +156,7 @@ TEST_F(ShopProgram, TailsTheLogWhereTheToolHasPreparedIt) {
   auto settings = environment("payment");
   settings["QUADRILLE_RELAY"] = "log-tailing";
   const auto unprepared = run_built("shop-payment", {}, settings);
-  EXPECT_EQ(unprepared.exit_code, 2);
+  EXPECT_EQ(unprepared.exit_code, 1);
   expect_in(unprepared.output, {"role payment lacks the REPLICATION privilege", "there is no publication",
                                 "there is no replication slot", "quadrille migrate --log-tailing"});
   const std::map<std::string, std::string> owner{{"QUADRILLE_DATABASE_URL", system_.owner_url("payment")}};
