@@ -125,13 +125,16 @@ class ReleasedSystem : public ::testing::Test {
   /// Starts one program that holds all the participants. It writes its card requests to `folder() / "provider"`.
   void start_participants(const std::filesystem::path& program, const std::vector<std::string>& names,
                           const std::string& provider_variable) {
+    start_with_settings(program, names, {{provider_variable, folder() / "provider"}});
+  }
+  void start_with_settings(const std::filesystem::path& program, const std::vector<std::string>& names,
+                           std::map<std::string, std::string> settings) {
     std::vector<std::string> arguments{program, "--stop-timeout", "2s"};
     for (const auto& name : names) {
       addresses_[name] = "127.0.0.1:" + std::to_string(embedded::free_port());
       arguments.push_back("--" + name + ".http=" + addresses_[name]);
     }
-    auto settings = settings_of("{participant}");
-    settings[provider_variable] = folder() / "provider";
+    settings.merge(settings_of("{participant}"));
     launch(arguments, settings);
     for (const auto& name : names) ASSERT_TRUE(becomes_ready("http://" + addresses_[name])) << name;
   }
@@ -140,6 +143,12 @@ class ReleasedSystem : public ::testing::Test {
     httplib::Client made("http://" + addresses_.at(name));
     made.set_read_timeout(60);
     return made;
+  }
+
+  [[nodiscard]] nlohmann::json get_json(const std::string& name, const std::string& path) const {
+    const auto response = client(name).Get(path);
+    if (!response || response->status != 200) throw std::runtime_error(name + " does not serve " + path);
+    return nlohmann::json::parse(response->body);
   }
 
   [[nodiscard]] int send(const std::string& name, const std::string& path, const std::string& key,
@@ -155,12 +164,13 @@ class ReleasedSystem : public ::testing::Test {
     return found;
   }
 
-  std::string restore_and_start_tracker() {
+  std::string restore_and_start_tracker(std::vector<std::string> flags = {}) {
     sql("postgres", "CREATE DATABASE tracker OWNER tracker");
     sql("postgres", std::string("ALTER ROLE tracker PASSWORD '") + password + "'");
     load("tracker", "tracker.sql.gz");
     // The tracker would otherwise delete the finished sagas once the dump is old enough.
-    return start("tracker", {binaries() / "quadrille-tracker", "--keep-finished", "438000h"});
+    flags.insert(flags.begin(), {binaries() / "quadrille-tracker", "--keep-finished", "438000h"});
+    return start("tracker", std::move(flags));
   }
 
   static bool becomes_ready(const std::string& address) {
