@@ -238,6 +238,7 @@ TEST_F(Installed, BeginsAProjectWhoseTestsPassAndRefusesToGarbleOne) {
   EXPECT_THAT(made.output, HasSubstr("Every branch is covered or has a test skeleton."));
   EXPECT_THAT(made.output, testing::ContainsRegex("oven.Open emits OvenOpened +success +[1-9]"));
   EXPECT_THAT(made.output, testing::ContainsRegex("oven.Watch emits OvenLost +failure +no test"));
+  EXPECT_THAT(shell("ninja -C build -d explain").output, HasSubstr("no work to do")) << "a second build";
   EXPECT_THAT(shell("ar t build/services/liboven_steps.a").output, HasSubstr("domain.cpp.o"));
   EXPECT_EQ(shell("grep -rnE '@[A-Za-z_]+@|\\.invalid' --exclude-dir=build . || true").output, "") << "of a template";
   const auto untested = shell("cmake -B build/image -G Ninja -DBUILD_TESTING=OFF -DCMAKE_DISABLE_FIND_PACKAGE_GTest=ON");

@@ -49,6 +49,8 @@ function(quadrille_protoc written proto)
   string(REGEX REPLACE "\\.proto$" "" stem ${name})
   list(TRANSFORM arg_ENDINGS PREPEND ${CMAKE_CURRENT_BINARY_DIR}/generated/${stem} OUTPUT_VARIABLE outputs)
   list(GET arg_ENDINGS 0 ending)
+  # protoc sorts the outputs in its dependency file. Ninja always reruns a command whose first output differs from that.
+  list(SORT outputs)
   list(GET outputs 0 first)
   add_custom_command(
     OUTPUT ${outputs}
