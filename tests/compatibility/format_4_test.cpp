@@ -161,6 +161,9 @@ TEST_F(ReleasedFerry, ProgramBuildsRerunsItsCasesAndEndsTheFiveSagasInFlight) {
   expect_ticket("erased", "completed", "(erased)");
   expect_ticket("again", "cancelled: booked already", "");
   expect_ticket("late", "cancelled: timed out", "late@example.org");
+  const auto result = result_of_saga("counter", "late");
+  EXPECT_EQ(result.at("event"), "ferry.Cancelled");
+  EXPECT_FALSE(result.contains("data")) << "this release did not send the end event's fields";
   expect_calls_to_use_stored_keys_and_answers();
   expect_only_completed_sagas_on_the_deck();
   EXPECT_EQ(sql("counter", "SELECT key FROM quadrille.deadlines"), "");

@@ -183,6 +183,8 @@ TEST_F(ReleasedFlorist, ProgramBuildsRerunsItsCasesAndEndsTheEightSagasInFlight)
   EXPECT_EQ(orders_that_are("bound"), "bound:;bud:;erased:;paused:;refused:;rekeyed:;thorny:;");
   EXPECT_EQ(orders_that_are("cancelled"), "declined:card declined;held:timed out;short:no orchid;");
   EXPECT_EQ(orders_that_are("open"), "");
+  EXPECT_EQ(result_of_saga("shop", "short").at("data").at("reason"), "no orchid");
+  EXPECT_EQ(result_of_saga("planner", "arch").at("data").at("wedding_id"), "arch");
   EXPECT_EQ(get_json("greenhouse", "/cuts/bound").at("total"), 7);
   EXPECT_EQ(sql("greenhouse", "TABLE beds ORDER BY 1"), "fern|86\norchid|0\nrose|65\n");
   EXPECT_EQ(sql("shop", "SELECT key FROM quadrille.deadlines"), "");

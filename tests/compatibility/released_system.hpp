@@ -151,6 +151,13 @@ class ReleasedSystem : public ::testing::Test {
     return nlohmann::json::parse(response->body);
   }
 
+  /// Returns what a client learns about the saga of this aggregate.
+  nlohmann::json result_of_saga(const std::string& name, const std::string& key) {
+    auto saga = sql(name, "SELECT saga_id FROM quadrille.events WHERE key = '" + key + "' ORDER BY version LIMIT 1");
+    saga.pop_back();
+    return get_json(name, "/quadrille/sagas/" + saga + "?key=" + key);
+  }
+
   [[nodiscard]] int send(const std::string& name, const std::string& path, const std::string& key,
                          const nlohmann::json& body) const {
     const auto response = client(name).Post(path, {{"Idempotency-Key", key}}, body.dump(), "application/json");

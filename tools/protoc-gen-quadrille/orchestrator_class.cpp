@@ -26,7 +26,8 @@ std::string data_checks(const google::protobuf::ServiceDescriptor& service, cons
 
 void write_orchestrator(google::protobuf::io::Printer& out, const google::protobuf::ServiceDescriptor& service,
                         const contract::Participant& participant, const contract::Orchestration& saga,
-                        const std::string& name, const std::string& more_members, const std::string& attribute) {
+                        const std::string& name, const std::string& more_bases, const std::string& more_members,
+                        const std::string& attribute) {
   const auto& pool = *service.file()->pool();
   const auto type = [&](const std::string& message) { return cpp_type(*pool.FindMessageTypeByName(message)); };
   const auto context = type(saga.context);
@@ -37,14 +38,14 @@ void write_orchestrator(google::protobuf::io::Printer& out, const google::protob
       "/// The saga that participant \"$participant$\" orchestrates. Implement pure functions that build each command "
       "and\n"
       "/// fold each reply into the context. The framework handles ordering, retries and compensation.\n"
-      "class $attribute$$name$ : public ::quadrille::Orchestrator$routes$ {\n"
+      "class $attribute$$name$ : public ::quadrille::Orchestrator$routes$$bases$ {\n"
       " public:\n"
       "  using Context = $context$;\n"
       "  using Folded = ::quadrille::SagaOf<Context>;\n\n"
       "  virtual Context begin(const $start$& command) const $begin$\n",
       "routes", short_code ? ", public ::quadrille::Routes" : "", "begin",
       short_code ? "{ return ::quadrille::from<Context>(command); }" : "= 0;", "participant", participant.name, "name",
-      name, "attribute", attribute, "context", context, "start", cpp_type(*start.input_type()));
+      name, "bases", more_bases, "attribute", attribute, "context", context, "start", cpp_type(*start.input_type()));
   for (const auto& step : saga.steps) {
     const bool can_copy = contract::uncopied_field(context_type, *pool.FindMessageTypeByName(step.command)) == nullptr;
     out.Print(

@@ -263,6 +263,7 @@ void write_steps_header(google::protobuf::io::Printer& out, const google::protob
       if (participant.service != service.full_name()) continue;
       if (participant.orchestration)
         write_orchestrator(out, service, participant, *participant.orchestration, plain_class_name(service),
+                           ", public ::quadrille::detail::CurrentOrchestrator",
                            data_checks(service, *participant.orchestration, plain_class_name(service)));
       else
         ClassWriter(out, service, source, model, participant).write(unsound);

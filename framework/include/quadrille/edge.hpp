@@ -28,6 +28,13 @@ struct Webhook {
   std::function<bool(const Request&)> verify{};
 };
 
+/// @cond
+namespace detail {
+/// A base of the orchestrators in `*.steps.hpp`, which tells them from the older classes.
+struct CurrentOrchestrator {};
+}  // namespace detail
+/// @endcond
+
 /// What a participant offers over HTTP. Filled before the service starts; served by run() on the address of the setting
 /// `http`. Bodies are protobuf's JSON; errors are RFC 9457 problem bodies.
 class Edge {
@@ -78,6 +85,14 @@ class Edge {
     lists_.push_back({std::move(path), std::move(statement), nullptr, &Row::default_instance()});
   }
 
+  /// A client that waits for a saga gets only these fields of its end event `Event`. A name may be a path, such as
+  /// "address.country". Personal fields are never sent. Without this call, `steps::Name` sends all other fields, and an
+  /// older base class sends none. The service does not start if `Event` ends no saga or lacks one of the fields.
+  template <class Event>
+  void end_event(std::vector<std::string> fields) {
+    end_events_[Event::descriptor()] = std::move(fields);
+  }
+
   struct CommandRoute {
     std::string path;
     std::string step;
@@ -99,11 +114,14 @@ class Edge {
   [[nodiscard]] const std::vector<CommandRoute>& commands() const { return commands_; }
   [[nodiscard]] const std::vector<ViewRoute>& views() const { return views_; }
   [[nodiscard]] const std::vector<ListRoute>& lists() const { return lists_; }
+  using EndEvents = std::map<const google::protobuf::Descriptor*, std::vector<std::string>>;
+  [[nodiscard]] const EndEvents& end_events() const { return end_events_; }
 
  private:
   std::vector<CommandRoute> commands_;
   std::vector<ViewRoute> views_;
   std::vector<ListRoute> lists_;
+  EndEvents end_events_;
 };
 
 }  // namespace quadrille

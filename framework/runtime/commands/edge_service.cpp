@@ -54,6 +54,7 @@ Response EdgeService::in_turn(Places& places, std::chrono::seconds patience, con
 }
 
 void EdgeService::serve(http::HttpServer& server) {
+  check_end_events(part_, edge_);
   for (const auto& route : edge_.commands()) {
     static_cast<void>(part_.step(route.step));  // a wrong name stops the start, not the first request
     if (route.webhook && (route.webhook->id.empty() || !route.webhook->verify))
@@ -138,7 +139,7 @@ Response EdgeService::saga(const std::string& key, const std::string& saga_id, c
   nlohmann::json members{{"key", key}, {"saga_id", saga_id}, {"state", result.state}, {"verdict", result.verdict}};
   if (result.end) {
     members["event"] = std::string(result.end->GetTypeName());
-    members["data"] = public_fields(*result.end);
+    if (auto data = fields_for_clients(part_, edge_, *result.end); !data.is_null()) members["data"] = std::move(data);
   }
   const auto body = members.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
   Response response{200, body, "application/json", {{"Vary", "Prefer"}}};

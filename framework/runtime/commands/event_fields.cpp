@@ -5,6 +5,7 @@
 #include "runtime/steps/erased.hpp"
 
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/util/field_mask_util.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
@@ -57,8 +58,6 @@ void remove_withheld(nlohmann::json& object, const google::protobuf::Descriptor&
   }
 }
 
-}  // namespace
-
 nlohmann::json public_fields(const google::protobuf::Message& event) {
   const std::unique_ptr<google::protobuf::Message> copy(event.New());
   copy->CopyFrom(event);
@@ -67,6 +66,40 @@ nlohmann::json public_fields(const google::protobuf::Message& event) {
   if (!fields.is_object()) return nlohmann::json::object();  // a value has no JSON form, such as a time after 9999
   remove_withheld(fields, *event.GetDescriptor());
   return fields;
+}
+
+}  // namespace
+
+void check_end_events(const Part& part, const Edge& edge) {
+  for (const auto& [type, paths] : edge.end_events()) {
+    const std::string name(type->full_name());
+    const auto refuse = [&](const std::string& why) {
+      throw Error(Disposition::stop, std::string("end_event<").append(name).append(">: ").append(why));
+    };
+    const auto* event = part.model().find_event(name);
+    if (event == nullptr || !(event->is_end() || event->has_role(v1::SagaRole::END_STUCK)))
+      refuse("name an event that ends a saga of " + part.name());
+    for (const auto& path : paths)
+      if (path.empty() || !google::protobuf::util::FieldMaskUtil::GetFieldDescriptors(type, path, nullptr))
+        refuse("'" + path + "' is no field of it, or lies inside a list or a map; correct the name");
+  }
+}
+
+nlohmann::json fields_for_clients(const Part& part, const Edge& edge, const google::protobuf::Message& event) {
+  auto fields = public_fields(event);
+  const auto chosen = edge.end_events().find(event.GetDescriptor());
+  if (chosen == edge.end_events().end()) {
+    // The author of an older class may have put into the event what only the operators are meant to see.
+    const bool is_current =
+        part.steps_obey_rules() || dynamic_cast<const detail::CurrentOrchestrator*>(&part.participant()) != nullptr;
+    return is_current ? fields : nlohmann::json();
+  }
+  auto shown = nlohmann::json::object();
+  for (auto path : chosen->second) {
+    std::ranges::replace(path, '.', '/');
+    if (const nlohmann::json::json_pointer place("/" + path); fields.contains(place)) shown[place] = fields[place];
+  }
+  return shown;
 }
 
 }  // namespace quadrille::runtime

@@ -147,7 +147,7 @@ class OpenApiWriter {
                        "state": {"enum": ["RUNNING", "COMPENSATING", "COMPLETED", "CANCELLED", "STUCK"]},
                        "verdict": {"type": "string"},
                        "data": {"type": "object",
-                                "description": "The fields of the end event, except personal ones."}}},
+                                "description": "The fields of the end event that the service shares."}}},
       "quadrille.Problem": {
         "type": "object", "required": ["type", "title", "status", "detail"],
         "properties": {"type": {"type": "string"}, "title": {"type": "string"}, "status": {"type": "integer"},

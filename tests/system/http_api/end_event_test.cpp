@@ -1,24 +1,65 @@
 #include "system/http_api/stall.hpp"
 
+#include <gmock/gmock.h>
+
 namespace stall {
 namespace {
 
-using PreferWait = Stall;
+class PreferWait : public Stall {
+ protected:
+  /// Returns the response to an order that has ended, without its saga id. Its Location must answer the same.
+  nlohmann::json result_of_an_order() {
+    httplib::Response response;
+    EXPECT_TRUE(quadrille::eventually([&] {
+      response = order("1");
+      return response.body.find("CANCELLED") != std::string::npos;
+    }));
+    auto body = nlohmann::json::parse(response.body);
+    EXPECT_EQ(body_of(response.get_header_value("Location")), body);
+    EXPECT_EQ(body.erase("saga_id"), 1U);
+    return body;
+  }
+
+  void expect_no_start(const std::string& reason) {
+    EXPECT_THAT([&] { start(); }, ::testing::ThrowsMessage<quadrille::Error>(::testing::HasSubstr(reason)));
+    stop();
+  }
+};
 
 TEST_F(PreferWait, ReturnsTheEndEventWithoutPersonalOrErasedFields) {
   start();
-  httplib::Response response;
-  ASSERT_TRUE(quadrille::eventually([&] {
-    response = order("1");
-    return response.body.find("CANCELLED") != std::string::npos;
-  }));
-  auto body = nlohmann::json::parse(response.body);
-  EXPECT_EQ(body_of(response.get_header_value("Location")), body);
-  EXPECT_EQ(body.erase("saga_id"), 1U);
-  EXPECT_EQ(body, nlohmann::json::parse(R"({
+  EXPECT_EQ(result_of_an_order(), nlohmann::json::parse(R"({
     "key": "1", "state": "CANCELLED", "verdict": "CANCELLED", "event": "stall.Refused",
     "data": {"id": "1", "reason": "sold out", "account": "a-1", "cents": 0, "address": {"country": "NO"},
              "earlier": [{"country": "SE"}], "by_use": {"bill": {"country": "DK"}}}})"));
+}
+
+TEST_F(PreferWait, ReturnsOnlyTheChosenFieldsAndNeverPersonalOnes) {
+  edge_.end_event<Refused>({"id", "email", "note", "address.country", "address.street", "earlier"});
+  start();
+  EXPECT_EQ(result_of_an_order()["data"],
+            nlohmann::json::parse(R"({"id": "1", "address": {"country": "NO"}, "earlier": [{"country": "SE"}]})"));
+}
+
+TEST_F(PreferWait, ReturnsNoFieldOfAnOlderClassUntilItsAuthorChoosesIt) {
+  start(older_counter_);
+  EXPECT_EQ(result_of_an_order(), nlohmann::json::parse(R"({
+    "key": "1", "state": "CANCELLED", "verdict": "CANCELLED", "event": "stall.Refused"})"));
+  stop();
+  auto& edge = edge_;  // the manual quotes the next line
+  edge.end_event<Refused>({"reason"});
+  start(older_counter_);
+  EXPECT_EQ(result_of_an_order()["data"], nlohmann::json::parse(R"({"reason": "sold out"})"));
+}
+
+TEST_F(PreferWait, AWrongChoiceOfFieldsStopsTheStart) {
+  for (const std::string name : {"raeson", "", "reason.text", "earlier.country"}) {
+    edge_.end_event<Refused>({name});
+    expect_no_start("end_event<stall.Refused>: '" + name + "' is no field of it");
+  }
+  edge_.end_event<Refused>({});
+  edge_.end_event<Placed>({"id"});
+  expect_no_start("end_event<stall.Placed>: name an event that ends a saga of counter");
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include "quadrille/testing/message.hpp"
 #include "runtime/outbox/polling_source.hpp"
 #include "runtime/service/service.hpp"
+#include "stall.quadrille.hpp"
 #include "stall.steps.hpp"
 #include "support/temporary_database.hpp"
 
@@ -14,8 +15,9 @@
 
 namespace stall {
 
-struct Counter : steps::Counter {
-  SellResult sell(const Placed&, Step&) override {
+template <class Base>
+struct Refusing : Base {
+  typename Base::SellResult sell(const Placed&, quadrille::Step&) override {
     return quadrille::testing::message<Refused>(R"pb(
       reason: "sold out"
       email: "ada@example.org"
@@ -35,6 +37,7 @@ struct Counter : steps::Counter {
     )pb");
   }
 };
+using Counter = Refusing<steps::Counter>;
 
 /// A service with its HTTP API, on a database that has 120 orders of ada and one of bob.
 class Stall : public ::testing::Test, public quadrille::runtime::Stopper {
@@ -50,10 +53,12 @@ class Stall : public ::testing::Test, public quadrille::runtime::Stopper {
   }
   void stop_because(const std::string& reason) override { FAIL() << reason; }
 
-  void start() {
+  void start() { start(counter_); }
+  void start(quadrille::Participant& participant) {
+    part_.emplace(participant);
     store_ = quadrille::postgres::connect(postgres_);
     source_.emplace(*store_);
-    service_.emplace(part_, edge_, *store_, *source_, broker_, clock_, log_, instruments_, *this, settings_);
+    service_.emplace(*part_, edge_, *store_, *source_, broker_, clock_, log_, instruments_, *this, settings_);
     port_ = service_->http_port();
   }
   void stop() {
@@ -87,7 +92,8 @@ class Stall : public ::testing::Test, public quadrille::runtime::Stopper {
   int port_ = 0;
   quadrille::Edge edge_;
   Counter counter_;
-  quadrille::runtime::Part part_{counter_};
+  Refusing<CounterSteps<>::WithRules> older_counter_;
+  std::optional<quadrille::runtime::Part> part_;
   quadrille::SystemClock clock_;
   quadrille::memory::MemoryBroker broker_;
   quadrille::telemetry::Log log_{"counter", quadrille::telemetry::Level::warn, quadrille::telemetry::Format::text};

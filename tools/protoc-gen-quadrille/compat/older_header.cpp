@@ -242,7 +242,7 @@ void write_older_header(Printer& out, const google::protobuf::FileDescriptor& fi
       const auto& service = *file.service(i);
       if (participant.service != service.full_name()) continue;
       if (participant.orchestration)
-        write_orchestrator(out, service, participant, *participant.orchestration, contract::long_name(service), "",
+        write_orchestrator(out, service, participant, *participant.orchestration, contract::long_name(service), "", "",
                            replacement(service));
       else
         write_class(out, service, model, participant);
