@@ -11,6 +11,7 @@ namespace {
 
 struct Slip {
   std::string right, wrong, hint;
+  bool is_note = false;  ///< A correct program can have this contract, so `--strict` accepts it.
 };
 
 void expect_hints(const std::string& contract, const std::vector<Slip>& slips) {
@@ -20,9 +21,9 @@ void expect_hints(const std::string& contract, const std::vector<Slip>& slips) {
     return tool({"check", "--strict", folder.path()});
   };
   EXPECT_EQ(check(contract).exit_code, 0);
-  for (const auto& [right, wrong, hint] : slips) {
+  for (const auto& [right, wrong, hint, is_note] : slips) {
     const auto answer = check(std::string(contract).replace(contract.find(right), right.size(), wrong));
-    EXPECT_NE(answer.exit_code, 0) << right;
+    EXPECT_EQ(answer.exit_code == 0, is_note) << right << "\n" << answer.output;
     EXPECT_THAT(answer.output, ::testing::HasSubstr("hint: " + hint));
   }
 }
@@ -55,14 +56,14 @@ TEST(Slips, InAnOrchestrationGetTheirWord) {
        {R"("Repay")", R"("Refund")", R"(write "Repay")"},
        {", kind: PIVOT", "", "add kind: PIVOT to Send"},
        {"PIVOT }; }\n}", "QUERY }; }\n}", "set kind: PIVOT on Ship"},
-       {"uint32 cents = 4", "uint32 price = 4", "rename PlaceOrder.price to cents"},
-       {"uint32 cents = 3", "uint64 cents = 3", "give both the type uint32"},
+       {"uint32 cents = 4", "uint32 price = 4", "rename PlaceOrder.price to cents", true},
+       {"uint32 cents = 3", "uint64 cents = 3", "give both the type uint32", true},
        {"message ShipmentRefused {", "message ShipmentRefused { optional uint32 cents = 9;",
-        "rename ShipmentRefused.cents"}});
+        "rename ShipmentRefused.cents", true}});
   expect_hints(
       content(root() / "tests/support/patterns/claim/claim.proto"),
-      {{"optional ", "", "mark it optional"},
-       {"message RecoverAdvance {", "message RecoverAdvance { uint32 cents = 3;", "remove RecoverAdvance.cents"},
+      {{"optional ", "", "mark it optional", true},
+       {"message RecoverAdvance {", "message RecoverAdvance { uint32 cents = 3;", "remove RecoverAdvance.cents", true},
        {R"(option (quadrille.v1.step).settles = "Decide";)", "", R"(add settles: "Decide" to Withdraw)"},
        {", timeout: { after: { seconds: 3600 } }", "", "add timeout: { after: { seconds: 3600 } } to Approve"}});
 }
@@ -72,7 +73,17 @@ TEST(Slips, ThatWouldStallASagaOrLoseARefundAreReported) {
                {{"Timer) returns (Gone)", "Timer) returns (Freed)",
                  "make Expire an OBSERVER if it only reminds, or let it return a failure"},
                 {R"({ releases: "seat" })", R"({ releases: "seat", settles: "Expire" })", "remove the settles"},
-                {"message FreeSeat {", "message FreeSeat { uint32 score = 3;", "remove it from the command"}});
+                {"message FreeSeat {", "message FreeSeat { uint32 score = 3;", "remove it from the command", true}});
+}
+
+TEST(Slips, ASuccessThatIsOnlyNamedLikeARefusalGetsANote) {
+  auto contract = content(root() / "tests/unit/short/seating.proto");
+  for (int rpc = 0; rpc < 2; ++rpc) contract.replace(contract.find("(Checked)"), 9, "(Rating)");
+  contract +=
+      "message Rating { oneof result { Checked checked = 1; Waived waived = 2; } } message Waived { string id = 1; "
+      "uint32 score = 2; }";
+  expect_hints(contract, {{"Waived waived = 2; } } message Waived", "RebateDenied waived = 2; } } message RebateDenied",
+                           "if it is a refusal", true}});
 }
 
 TEST(Slips, ThatKeepATimeoutFromAnExternalPivotAreReported) {

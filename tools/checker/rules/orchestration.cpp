@@ -51,14 +51,14 @@ void reply_after_a_wait(const Context& context, const contract::Participant& con
       warn(other.location, waiting.full_name() + " still waits after " + other.name + " has cancelled its step", "add settles: \"" + waiting.name + "\" to " + other.name);
 }
 
-/// QDR139: the saga would go on after a refusal that lacks its mark.
+/// QDR139: the saga would go on after a refusal that lacks its mark. This is a note, because a name proves nothing.
 void unmarked_refusal(const Context& context, const contract::Participant& conductor, const contract::OrchestratedStep& step) {
   if (step.ok.size() < 2 || !step.no.empty() || step.kind == v1::RETRIABLE || step.kind == v1::COMPENSATION) return;
   for (const auto& reply : step.ok)
     for (const auto* ending : {"Declined", "Denied", "Failed", "Refused", "Rejected"})
       if (const auto& event = context.graph.model().events.at(reply); reply.ends_with(ending))
         add(context, "QDR139", event.location, "the saga goes on after " + event.short_name + " as after a success",
-            "if it is a refusal, add `option (quadrille.v1.event).failure = true;` to " + event.short_name, conductor.name, step.name, Severity::warning);
+            "if it is a refusal, add `option (quadrille.v1.event).failure = true;` to " + event.short_name, conductor.name, step.name, Severity::note);
 }
 
 /// QDR139: the participant takes the command, for what the saga takes it, and with the answers that it waits for.
@@ -117,11 +117,12 @@ void check_saga_data(const Context& context, const google::protobuf::DescriptorP
   for (const auto& participant : context.graph.model().participants) {
     const auto* service = types.FindServiceByName(participant.service);
     if (!participant.orchestration || service == nullptr) continue;
-    for (auto& [field, fault, functions, expects_code] : contract::data_hazards(*service, *participant.orchestration)) {
+    for (auto& [field, fault, functions] : contract::data_hazards(*service, *participant.orchestration)) {
       // The model names files as the caller does.
       if (const auto& path = participant.location.file; path.ends_with(service->file()->name()))
         fault.location.file.insert(0, path, 0, path.size() - service->file()->name().size());
-      context.findings.push_back({"QDR185", expects_code ? Severity::note : Severity::warning, fault.location, fault.what, fault.repair, {}, {field}, ""});
+      // Only the compiler sees whether the program's code sets the field.
+      context.findings.push_back({"QDR185", Severity::note, fault.location, fault.what, fault.repair, {}, {field}, ""});
     }
   }
 }
