@@ -15,15 +15,21 @@ namespace {
 template <class Work>
 auto transact(pqxx::connection& connection, const char* doing, const Work& work) {
   try {
-    pqxx::work transaction(connection);
-    transaction.exec(transaction_setup);
-    auto answer = work(transaction);
-    transaction.commit();
-    return answer;
+    return repeat_if_overtaken([&] {
+      pqxx::work transaction(connection);
+      transaction.exec(transaction_setup);
+      auto answer = work(transaction);
+      transaction.commit();
+      return answer;
+    });
   } catch (const pqxx::sql_error& error) {
     const std::string text = error.what();
     throw Error(Disposition::stop, std::string("cannot ") + doing + ": " + text.substr(0, text.find('\n')));
   }
+}
+
+void exclude_other_runs(pqxx::connection& connection) {
+  transact(connection, "wait for other runs", [](pqxx::work& work) { return lock_for_session(work), true; });
 }
 
 std::string slot_name(pqxx::connection& connection) {
@@ -88,6 +94,7 @@ std::vector<std::string> prepare_log_tailing(const std::string& database_url, co
   auto connection = connect(database_url);
   std::vector<std::string> done;
   check_server(connection);
+  exclude_other_runs(connection);
   if (!role.empty()) done.push_back(allow_replication(connection, role));
   const bool new_publication = make_publication(connection);
   if (new_publication) done.push_back(std::string("created publication ") + postgres::publication_name);
@@ -99,7 +106,9 @@ std::vector<std::string> prepare_log_tailing(const std::string& database_url, co
   if (useless) drop_slot(connection, slot);
   if (!status || useless) {
     transact(connection, "create the replication slot (this needs the REPLICATION privilege)", [&](pqxx::work& work) {
-      return work.exec("SELECT pg_create_logical_replication_slot(" + work.quote(slot) + ", 'pgoutput')");
+      return work.exec("SELECT pg_create_logical_replication_slot(" + work.quote(slot) +
+                       ", 'pgoutput') WHERE NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = " +
+                       work.quote(slot) + ")");
     });
     done.push_back("created replication slot " + slot);
   }
@@ -109,6 +118,7 @@ std::vector<std::string> prepare_log_tailing(const std::string& database_url, co
 std::vector<std::string> drop_log_tailing(const std::string& database_url) {
   auto connection = connect(database_url);
   std::vector<std::string> done;
+  exclude_other_runs(connection);
   const auto slot = slot_name(connection);
   if (slot_status(connection, slot)) {
     drop_slot(connection, slot);

@@ -165,10 +165,8 @@ std::vector<std::string> apply(const std::string& database_url, const std::vecto
   for (;;) {
     pqxx::work work(connection);
     work.exec(transaction_setup);
-    work.exec(migration_lock);
     // Without a pooler the lock can also outlast a COMMIT inside a migration file.
-    if (work.exec("SELECT pg_backend_pid()")[0][0].as<int>() == connection->backendpid())
-      work.exec(session_migration_lock);
+    lock_for_session(work);
     auto applied = recorded(work);  // each time, because another run may have held the lock in between
     if (framework_only)
       std::erase_if(applied, [](const auto& entry) { return !entry.first.starts_with("framework/"); });
@@ -211,18 +209,20 @@ void check_owner(const std::string& database_url, const std::string& participant
 
 void make_login_role(const std::string& database_url, const std::string& role, const std::string& password) {
   auto connection = connect(database_url);
-  pqxx::work work(connection);
-  work.exec(transaction_setup);
-  const auto name = work.quote_name(role);
-  const bool exists = !work.exec("SELECT FROM pg_roles WHERE rolname = " + work.quote(role)).empty();
-  // A role's name and password cannot be parameters of these statements; they are quoted by the library.
-  const auto statement = (exists ? "ALTER ROLE " : "CREATE ROLE ") + name + " LOGIN PASSWORD ";
-  try {
-    work.exec(statement + work.quote(encrypted(database_url, role, password)));
-  } catch (const pqxx::insufficient_privilege&) {
-    ask_administrator(statement + "...");
-  }
-  work.commit();
+  repeat_if_overtaken([&] {
+    pqxx::work work(connection);
+    work.exec(transaction_setup);
+    const auto name = work.quote_name(role);
+    const bool exists = !work.exec("SELECT FROM pg_roles WHERE rolname = " + work.quote(role)).empty();
+    // A role's name and password cannot be parameters of these statements; they are quoted by the library.
+    const auto statement = (exists ? "ALTER ROLE " : "CREATE ROLE ") + name + " LOGIN PASSWORD ";
+    try {
+      work.exec(statement + work.quote(encrypted(database_url, role, password)));
+    } catch (const pqxx::insufficient_privilege&) {
+      ask_administrator(statement + "...");
+    }
+    work.commit();
+  });
 }
 
 void grant_service_role(const std::string& database_url, const std::string& role, const std::string& password) {
@@ -232,25 +232,27 @@ void grant_service_role(const std::string& database_url, const std::string& role
 
 void admit_service_role(const std::string& database_url, const std::string& role) {
   auto connection = connect(database_url);
-  pqxx::work work(connection);
-  work.exec(transaction_setup);
-  work.exec(migration_lock);
-  const auto member = work.exec("SELECT pg_has_role(oid, 'quadrille_service', 'USAGE') FROM pg_roles WHERE rolname = " +
-                                work.quote(role));
-  if (member.empty())
-    throw Error(Disposition::stop, "role " + role + " does not exist: add --service-password-file to create it");
-  // From PostgreSQL 16 on, even a redundant grant needs the ADMIN option.
-  const auto grant = "GRANT quadrille_service TO " + work.quote_name(role);
-  try {
-    if (!member[0][0].as<bool>()) work.exec(grant);
-  } catch (const pqxx::insufficient_privilege&) {
-    ask_administrator(grant);
-  }
-  // The rights of quadrille_service hold in every database of the server: each participant gets into its own only.
-  const auto database = work.quote_name(work.exec("SELECT current_database()")[0][0].c_str());
-  work.exec("REVOKE CONNECT ON DATABASE " + database + " FROM PUBLIC");
-  work.exec("GRANT CONNECT ON DATABASE " + database + " TO " + work.quote_name(role));
-  work.commit();
+  repeat_if_overtaken([&] {
+    pqxx::work work(connection);
+    work.exec(transaction_setup);
+    work.exec(migration_lock);
+    const auto member = work.exec("SELECT pg_has_role(oid, 'quadrille_service', 'USAGE') FROM pg_roles WHERE rolname = " +
+                                  work.quote(role));
+    if (member.empty())
+      throw Error(Disposition::stop, "role " + role + " does not exist: add --service-password-file to create it");
+    // From PostgreSQL 16 on, even a redundant grant needs the ADMIN option.
+    const auto grant = "GRANT quadrille_service TO " + work.quote_name(role);
+    try {
+      if (!member[0][0].as<bool>()) work.exec(grant);
+    } catch (const pqxx::insufficient_privilege&) {
+      ask_administrator(grant);
+    }
+    // The rights of quadrille_service hold in every database of the server: each participant gets into its own only.
+    const auto database = work.quote_name(work.exec("SELECT current_database()")[0][0].c_str());
+    work.exec("REVOKE CONNECT ON DATABASE " + database + " FROM PUBLIC");
+    work.exec("GRANT CONNECT ON DATABASE " + database + " TO " + work.quote_name(role));
+    work.commit();
+  });
 }
 
 }  // namespace quadrille::migrate

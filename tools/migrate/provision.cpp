@@ -19,10 +19,12 @@ Connection connect_or_create(const std::string& url, const std::string& administ
     keywords["dbname"] = postgres::keywords_of(administrator).emplace("dbname", "postgres").first->second;
     auto connection = connect(postgres::text_of(keywords));
     pqxx::nontransaction work(connection);
-    if (!work.exec("SELECT FROM pg_catalog.pg_database WHERE datname = " + work.quote(database)).empty()) throw;
     const auto statement = "CREATE DATABASE " + work.quote_name(database);
     try {
-      work.exec(statement);
+      repeat_if_overtaken([&] {
+        if (work.exec("SELECT FROM pg_catalog.pg_database WHERE datname = " + work.quote(database)).empty())
+          work.exec(statement);
+      });
     } catch (const pqxx::insufficient_privilege&) {
       ask_administrator(statement + " OWNER " + work.quote_name(connection->username()));
     }
