@@ -9,8 +9,9 @@ quadrille_tests(source_compatibility_tests IN unit_test
   DEPS quadrille::testing)
 
 # tests/campaigns/rolling-upgrade runs it, after it has built the old programs.
-quadrille_program(rolling-upgrade SOURCES rolling_upgrade_main.cpp DEPS quadrille::places quadrille::shop_load quadrille::test_support)
-add_dependencies(rolling-upgrade quadrille ${shop})
+quadrille_program(rolling-upgrade SOURCES card_upgrade.cpp rolling_upgrade_main.cpp
+  DEPS quadrille::places quadrille::shop_load quadrille::test_support nlohmann_json::nlohmann_json QuadrilleDep::httplib QuadrilleDep::pqxx)
+add_dependencies(rolling-upgrade quadrille card ${shop})
 
 if(NOT QUADRILLE_SANITIZE)  # the project is built without sanitizers and could not link
   add_test(NAME ReleasedProject.BuildsUnchangedAndPassesItsTests

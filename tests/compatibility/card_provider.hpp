@@ -5,6 +5,8 @@
 
 #include <condition_variable>
 #include <mutex>
+#include <optional>
+#include <stdexcept>
 #include <string>
 #include <thread>
 #include <vector>
@@ -29,7 +31,7 @@ class CardProvider {
       const Request received{request.get_header_value("Idempotency-Key"), request.path, request.body};
       std::unique_lock lock(mutex_);
       requests_.push_back(received);
-      released_.wait(lock, [this] { return !holds_answers_; });
+      released_.wait(lock, [&] { return !held_paths_ || !request.path.starts_with(*held_paths_); });
       response.set_content(nlohmann::json{{"id", id_of(received)}}.dump(), "application/json");
     });
     port_ = server_.bind_to_any_port("127.0.0.1");
@@ -38,7 +40,7 @@ class CardProvider {
     while (!server_.is_running()) std::this_thread::yield();  // stop() has no effect before
   }
   ~CardProvider() {
-    hold_answers(false);
+    hold_answers(std::nullopt);
     server_.stop();
   }
   CardProvider(const CardProvider&) = delete;
@@ -53,17 +55,17 @@ class CardProvider {
     const std::scoped_lock lock(mutex_);
     return requests_;
   }
-  /// While this is on, requests are recorded and stay in flight.
-  void hold_answers(bool on) {
+  /// Requests whose path begins with `prefix` are recorded and stay in flight. Without one, all are answered.
+  void hold_answers(std::optional<std::string> prefix) {
     const std::scoped_lock lock(mutex_);
-    holds_answers_ = on;
+    held_paths_ = std::move(prefix);
     released_.notify_all();
   }
 
  private:
   mutable std::mutex mutex_;
   std::condition_variable released_;
-  bool holds_answers_ = false;
+  std::optional<std::string> held_paths_;
   std::vector<Request> requests_;
   httplib::Server server_;
   int port_ = 0;

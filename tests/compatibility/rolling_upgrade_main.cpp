@@ -1,5 +1,6 @@
-// rolling-upgrade OLD_PROGRAMS OLD_MIGRATIONS: upgrades the shop under load. tests/campaigns/rolling-upgrade builds and
-// runs it.
+// rolling-upgrade EXAMPLE OLD_TREE: upgrades an example under load. tests/campaigns/rolling-upgrade builds and runs it.
+#include "compatibility/card_upgrade.hpp"
+#include "compatibility/rollout.hpp"
 #include "load/audit.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "support/program.hpp"
@@ -17,11 +18,8 @@ namespace fs = std::filesystem;
 
 class RollingUpgrade {
  public:
-  RollingUpgrade(fs::path old_programs, const fs::path& old_migrations)
-      : old_programs_(std::move(old_programs)),
-        system_({.folder = folder_.path() / "system",
-                 .services = dev::shop_services(folder_.path()),
-                 .migrations = old_migrations}) {
+  explicit RollingUpgrade(const fs::path& old)
+      : old_programs_(old / "build/dev/bin"), rollout_(dev::shop_services, old / "migrations") {
     for (auto& [name, cents] : opening_.cents_by_customer) cents *= cents > 100'00 ? 10'000 : 1;
     for (auto& [name, pieces] : opening_.pieces_by_item) pieces *= pieces > 5 ? 10'000 : 1;
     shop::open_shop(system_, opening_);
@@ -29,7 +27,7 @@ class RollingUpgrade {
 
   /// Returns what went wrong.
   std::vector<std::string> run() {
-    for (const int instance : {0, 1}) start(instance, old_programs_);
+    for (const int instance : {0, 1}) rollout_.start(instance, old_programs_);
     std::deque<shop::Load> loads;
     for (int client = 0; client < 4; ++client) loads.emplace_back(system_, opening_, client, client % 2);
     std::atomic<bool> over = false;
@@ -57,41 +55,18 @@ class RollingUpgrade {
  private:
   void upgrade() {
     observe("old instances");
-    for (const auto& service : system_.services())
-      operate({"migrate", "--participant", service.participant, "--migrations", root() / "migrations", "--database-url",
-               system_.owner_url(service.participant)});
-    operate({"deploy", "contracts/shop", "--nats-url", system_.nats().url()});
+    rollout_.prepare(root() / "migrations", "contracts/shop");
     observe("old instances on the new schema");
-    replace(0, binaries());
+    rollout_.replace(0, binaries());
     observe("old and new instances");
     // From 0.3.0 on, a deployment starts with one partition. A new instance gets it only when the old one stops.
-    replace(1, old_programs_);
+    rollout_.replace(1, old_programs_);
     observe("new instances beside restarted old ones");
-    replace(0, old_programs_);
+    rollout_.replace(0, old_programs_);
     observe("rolled back");
-    replace(1, binaries());
-    replace(0, binaries());
+    rollout_.replace(1, binaries());
+    rollout_.replace(0, binaries());
     observe("new instances");
-  }
-
-  static void operate(std::vector<std::string> arguments) {
-    if (const auto answer = tool(std::move(arguments)); answer.exit_code != 0) throw std::runtime_error(answer.output);
-  }
-  void start(const std::string& participant, int instance, const fs::path& programs) {
-    const auto name = "shop-" + participant;
-    fs::remove(folder_.path() / name);
-    fs::create_symlink(fs::absolute(programs / name), folder_.path() / name);
-    system_.start(participant, instance);
-    system_.await_ready(participant, instance);
-  }
-  void start(int instance, const fs::path& programs) {
-    for (const auto& service : system_.services()) start(service.participant, instance, programs);
-  }
-  void replace(int instance, const fs::path& programs) {
-    for (const auto& service : system_.services()) {
-      system_.process(service.participant, instance).stop(std::chrono::seconds(60));
-      start(service.participant, instance, programs);
-    }
   }
 
   /// Sagas have to end in every phase, and no instance may stop or park a message.
@@ -113,8 +88,8 @@ class RollingUpgrade {
   }
 
   const fs::path old_programs_;
-  const embedded::TemporaryFolder folder_;
-  dev::System system_;
+  Rollout rollout_;
+  dev::System& system_ = rollout_.system();
   shop::Opening opening_ = shop::usual_opening();
   std::vector<std::string> faults_;
 };
@@ -124,8 +99,11 @@ class RollingUpgrade {
 
 int main(int argc, char** argv) {
   try {
-    if (argc != 3) throw std::runtime_error("usage: rolling-upgrade OLD_PROGRAMS OLD_MIGRATIONS");
-    const auto faults = quadrille::RollingUpgrade(argv[1], argv[2]).run();
+    const std::string example = argc == 3 ? argv[1] : "";
+    if (example != "shop" && example != "card" && example != "audited-card")
+      throw std::runtime_error("usage: rolling-upgrade shop|card|audited-card OLD_TREE");
+    const auto faults = example == "shop" ? quadrille::RollingUpgrade(argv[2]).run()
+                                          : quadrille::upgrade_card(argv[2], example == "audited-card");
     for (const auto& fault : faults) std::cout << fault << "\n";
     return faults.empty() ? 0 : 1;
   } catch (const std::exception& error) {

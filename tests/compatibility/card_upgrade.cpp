@@ -1,0 +1,204 @@
+#include "compatibility/card_upgrade.hpp"
+
+#include "compatibility/card_provider.hpp"
+#include "compatibility/rollout.hpp"
+#include "support/eventually.hpp"
+
+#include <pqxx/pqxx>
+
+#include <csignal>
+#include <iostream>
+#include <map>
+#include <set>
+
+namespace quadrille {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr const char* audit_triggers = R"(
+  CREATE TABLE audit (change text NOT NULL);
+  GRANT INSERT ON audit TO quadrille_service;
+  CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS $$
+    BEGIN INSERT INTO audit VALUES (TG_OP); RETURN NULL; END $$;
+  CREATE TRIGGER audit AFTER INSERT OR UPDATE ON )";
+
+const std::map<std::string, std::string> tables{{"order", "orders"}, {"payment", "payments"}, {"shipping", "stock"}};
+
+class CardUpgrade {
+ public:
+  CardUpgrade(const fs::path& old, bool is_audited)
+      : old_programs_(old / "build/dev/bin"),
+        is_audited_(is_audited),
+        rollout_([this](const fs::path& folder) { return services(folder); }, collect_migrations(old)) {
+    if (!is_audited) return;
+    for (const auto& [name, table] : tables)
+      column(name, audit_triggers + table + " FOR EACH ROW EXECUTE FUNCTION audit()");
+  }
+
+  /// Each participant has one partition. The instance that stops always holds it, because the other one has started
+  /// later.
+  std::vector<std::string> run() try {
+    rollout_.start(0, old_programs_);
+    place_orders_with_calls_in_flight();
+    rollout_.start(1, old_programs_);
+    rollout_.prepare(root() / "services/card/migrations", root() / "services/card");
+    finish("old instances across the migration");
+    rollout_.replace(1, binaries());
+    hand_over("an old instance is killed beside a new one", 0, SIGKILL, old_programs_);
+    hand_over("a new instance is killed beside an old one", 1, SIGKILL, binaries());
+    hand_over("an old instance stops beside a new one", 0, SIGTERM, old_programs_);
+    hand_over("a new instance stops beside an old one", 1, SIGTERM, binaries());
+    rollout_.replace(0, binaries());
+    place_orders_with_calls_in_flight();
+    finish("new instances");
+    audit();
+    return faults_;
+  } catch (const std::exception& error) {
+    faults_.emplace_back(error.what());
+    for (const int instance : {0, 1}) faults_.push_back(embedded::tail(rollout_.system().log("payment", instance)));
+    return faults_;
+  }
+
+ private:
+  static constexpr int orders_per_phase = 12;
+
+  [[nodiscard]] std::vector<dev::ServiceSpec> services(const fs::path& folder) const {
+    std::vector<dev::ServiceSpec> specs;
+    for (const auto& [name, table] : tables)
+      specs.push_back({name, folder / "card", {{"QUADRILLE_PARTICIPANT", name}, {"QUADRILLE_BANK_URL", bank_.url()}}});
+    return specs;
+  }
+
+  [[nodiscard]] fs::path collect_migrations(const fs::path& old) const {
+    fs::copy(old / "services/card/migrations", migrations_.path(), fs::copy_options::recursive);
+    fs::copy(old / "migrations/framework", migrations_.path() / "framework");
+    return migrations_.path();
+  }
+
+  std::vector<std::string> column(const std::string& participant, const std::string& statement) {
+    pqxx::connection connection(rollout_.system().owner_url(participant));
+    std::vector<std::string> values;
+    for (const auto& row : pqxx::nontransaction(connection).exec(statement)) values.emplace_back(row[0].c_str());
+    return values;
+  }
+
+  static void require(const std::string& what, const std::function<bool()>& condition) {
+    if (!eventually(condition)) throw std::runtime_error("waited in vain until " + what);
+  }
+
+  /// The lamps are sold out, so every third order is refunded.
+  static bool is_refunded(int order) { return order % 3 == 0; }
+
+  void place_order() {
+    const auto id = std::to_string(orders_);
+    const nlohmann::json line{{"item", is_refunded(orders_++) ? "lamp" : "book"}, {"count", 1}};
+    const nlohmann::json order{
+        {"order_id", id}, {"account", "ada"}, {"cents", 100}, {"lines", nlohmann::json::array({line})}};
+    require("order " + id + " is accepted", [&] {
+      const auto response = httplib::Client("http://" + rollout_.system().http("order"))
+                                .Post("/orders", {{"Idempotency-Key", id}}, order.dump(), "application/json");
+      return response && response->status == 201;
+    });
+  }
+
+  /// Leaves a refund and the charges of all further orders unanswered.
+  void place_orders_with_calls_in_flight() {
+    bank_.hold_answers("/refunds");
+    const auto before_refund = bank_.requests().size();
+    place_order();
+    require("a refund is in flight", [&] { return bank_.requests().size() >= before_refund + 2; });
+    bank_.hold_answers("/");
+    for (int i = 1; i < orders_per_phase; ++i) place_order();
+    require("the charges are in flight", [&] { return bank_.requests().size() > before_refund + orders_per_phase; });
+  }
+
+  /// Ends an instance in the middle of its calls, and starts it again after the other instance has ended the sagas.
+  void hand_over(const std::string& phase, int instance, int signal, const fs::path& programs) {
+    place_orders_with_calls_in_flight();
+    const auto sent = bank_.requests().size();
+    auto& system = rollout_.system();
+    for (const auto& [name, table] : tables) system.process(name, instance).signal(signal);
+    if (signal == SIGTERM) bank_.hold_answers(std::nullopt);
+    for (const auto& [name, table] : tables)
+      if (system.process(name, instance).wait(std::chrono::seconds(60)) != (signal == SIGTERM ? 0 : 128 + signal))
+        faults_.push_back(std::string(phase).append(": the instance of " + name + " did not end as expected"));
+    bank_.hold_answers(std::nullopt);
+    await_ends(phase);
+    if (signal == SIGKILL && bank_.requests().size() < sent + orders_per_phase)
+      faults_.push_back(phase + ": the other instance has not resent the calls");
+    rollout_.start(instance, programs);
+    expect_no_stop(phase);
+  }
+
+  void await_ends(const std::string& phase) {
+    require("all sagas have ended, in the phase: " + phase,
+            [&] { return std::ssize(column("order", "SELECT 1 FROM orders WHERE status <> 'placed'")) == orders_; });
+    std::cout << phase << ": " << orders_ << " sagas have ended, with " << bank_.requests().size() << " requests"
+              << std::endl;
+  }
+
+  void expect_no_stop(const std::string& phase) {
+    for (const auto& [name, end] : rollout_.system().ended())
+      faults_.push_back(phase + ": " + name + " stopped:\n" + embedded::tail(end.log));
+  }
+
+  void finish(const std::string& phase) {
+    bank_.hold_answers(std::nullopt);
+    await_ends(phase);
+    expect_no_stop(phase);
+  }
+
+  void expect_rows(const std::string& participant, const std::string& query, const std::multiset<std::string>& wanted) {
+    const auto rows = column(participant, query);
+    if (std::multiset(rows.begin(), rows.end()) != wanted)
+      faults_.push_back(query + " returns " + nlohmann::json(rows).dump() + ", not " + nlohmann::json(wanted).dump());
+  }
+
+  void audit() {
+    // The ids of the answers, by the order that was charged or the charge that was refunded. Each key has its own id.
+    std::map<std::string, std::set<std::string>> answers;
+    for (const auto& request : bank_.requests())
+      answers[nlohmann::json::parse(request.body).at(request.path == "/charges" ? "order" : "charge")].insert(
+          CardProvider::id_of(request));
+    std::multiset<std::string> payments;
+    std::multiset<std::string> statuses;
+    for (int order = 0; order < orders_; ++order) {
+      const auto id = std::to_string(order);
+      const auto& charges = answers[id];
+      const auto charge = charges.empty() ? "" : *charges.begin();
+      if (charges.size() != 1 || answers[charge].size() != (is_refunded(order) ? 1U : 0U))
+        faults_.push_back("order " + id + " was charged under " + std::to_string(charges.size()) +
+                          " keys, and refunded under " + std::to_string(answers[charge].size()));
+      payments.insert(id + " " + charge + (is_refunded(order) ? " true" : " false"));
+      statuses.insert(id + (is_refunded(order) ? " cancelled" : " shipped"));
+    }
+    const int refunds = orders_ / 3;
+    expect_rows("payment", "SELECT order_id || ' ' || charge_id || ' ' || refunded FROM payments", payments);
+    expect_rows("order", "SELECT order_id || ' ' || status FROM orders", statuses);
+    expect_rows("shipping", "SELECT 1000 - count FROM stock WHERE item = 'book'", {std::to_string(orders_ - refunds)});
+    if (is_audited_) {
+      const std::map<std::string, int> changes{
+          {"order", 2 * orders_}, {"payment", orders_ + refunds}, {"shipping", orders_ - refunds}};
+      for (const auto& [name, count] : changes)
+        expect_rows(name, "SELECT count(*) FROM audit", {std::to_string(count)});
+    }
+    std::cout << orders_ << " sagas audited\n";
+  }
+
+  const fs::path old_programs_;
+  const bool is_audited_;
+  const embedded::TemporaryFolder migrations_;
+  CardProvider bank_;
+  Rollout rollout_;
+  int orders_ = 0;
+  std::vector<std::string> faults_;
+};
+
+}  // namespace
+
+std::vector<std::string> upgrade_card(const std::filesystem::path& old, bool is_audited) {
+  return CardUpgrade(old, is_audited).run();
+}
+
+}  // namespace quadrille
