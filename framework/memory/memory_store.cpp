@@ -153,7 +153,11 @@ class MemoryAuditTrail final : public AuditTrail {
 class MemoryTransaction final : public Transaction {
  public:
   explicit MemoryTransaction(MemoryStore& store)
-      : store_(store), alone_(store.one_transaction_), tables_(*store.tables_), now_(store.clock_.now()) {
+      : store_(store),
+        outer_(store.one_transaction_.copy_of_this_thread()),
+        alone_(store.one_transaction_),
+        tables_(*store.tables_),
+        now_(store.clock_.now()) {
     store_.one_transaction_.set_copy(&tables_);
   }
   ~MemoryTransaction() override {
@@ -162,7 +166,7 @@ class MemoryTransaction final : public Transaction {
     } catch (const std::exception&) {
       store_.own_tables_.reset();  // the connection is lost, and with it every row of the test
     }
-    if (alone_) alone_.unlock();  // before the copy ends
+    leave();  // before the copy ends
   }
 
   EventLog& events() override { return events_; }
@@ -199,6 +203,8 @@ class MemoryTransaction final : public Transaction {
   }
   std::vector<Outbox::Entry> commit() override {
     if (store_.on_moment_) store_.on_moment_(MemoryStore::Moment::before_commit);
+    if (store_.commits_ != commits_before_)
+      throw Error(Disposition::retry, "the transaction was ended while its process did not run");
     const auto fault = std::exchange(store_.fault_, MemoryStore::Fault::none);
     if (fault == MemoryStore::Fault::before_commit)
       throw Error(Disposition::retry, "commit failed (injected by the test)");
@@ -207,7 +213,7 @@ class MemoryTransaction final : public Transaction {
     uses_sql_ = false;
     *store_.tables_ = std::move(tables_);
     ++store_.commits_;
-    alone_.unlock();
+    leave();
     if (store_.on_moment_) store_.on_moment_(MemoryStore::Moment::after_commit);
     if (fault == MemoryStore::Fault::after_commit)
       throw Error(Disposition::retry, "commit in doubt (injected by the test)");
@@ -215,6 +221,11 @@ class MemoryTransaction final : public Transaction {
   }
 
  private:
+  void leave() {
+    if (!alone_) return;
+    store_.one_transaction_.set_copy(outer_);
+    alone_.unlock();
+  }
   Transaction& own_tables() {
     if (!store_.own_tables_)
       throw Error(Disposition::stop,
@@ -228,7 +239,9 @@ class MemoryTransaction final : public Transaction {
   bool uses_sql_ = false;
   std::optional<Tables> saved_;
   MemoryStore& store_;
+  Tables* outer_;  ///< of the transaction that this thread has open already
   std::unique_lock<MemoryStore::Turn> alone_;
+  const std::uint64_t commits_before_ = store_.commits_;
   Tables tables_;
   TimePoint now_;
   MemoryEventLog events_{tables_, now_};

@@ -20,6 +20,7 @@ namespace quadrille::memory {
 struct Tables;
 
 /// A Store in memory, for tests: transactions run one after the other, each on a copy that commit() puts in place.
+/// A thread may begin a transaction within another. If the inner one commits, the outer one cannot.
 /// Passes the same contract suite as the one on PostgreSQL. Thread-safe.
 class MemoryStore final : public Store {
  public:
@@ -69,13 +70,12 @@ class MemoryStore final : public Store {
    public:
     void lock() {
       std::unique_lock guard(mutex_);
-      freed_.wait(guard, [this] { return !std::exchange(taken_, true); });
+      if (copy_ == nullptr || thread_ != std::this_thread::get_id()) freed_.wait(guard, [this] { return depth_ == 0; });
+      ++depth_;
     }
     void unlock() {
       const std::scoped_lock guard(mutex_);
-      taken_ = false;
-      copy_ = nullptr;
-      freed_.notify_one();
+      if (--depth_ == 0) freed_.notify_one();
     }
     /// The tables on which the open transaction works.
     void set_copy(Tables* copy) {
@@ -91,7 +91,7 @@ class MemoryStore final : public Store {
    private:
     std::mutex mutex_;
     std::condition_variable freed_;
-    bool taken_ = false;
+    int depth_ = 0;
     Tables* copy_ = nullptr;
     std::thread::id thread_;
   };

@@ -100,7 +100,7 @@ void World::start(Instance& instance) {
                                .batch = settings_.batch,
                                .poll = std::chrono::milliseconds(0),
                                .drive = runtime::Drive::steps,
-                               .trial_runs = settings_.trial_runs});
+                               .tuning = settings_.tuning});
   instance.due.fill(TimePoint{});
   instance.frozen = false;
 }

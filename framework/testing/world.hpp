@@ -46,7 +46,7 @@ class World : public runtime::Stopper {
     std::chrono::milliseconds lease_time{10'000};
     runtime::RetryPolicy retry;
     std::size_t batch = 100;
-    std::uint32_t trial_runs = runtime::Engine::Settings{}.trial_runs;
+    runtime::Tuning tuning{};
     TimePoint beginning = VirtualClock::usual_beginning;
     bool relays = true;  ///< false: recorded events stay in the outboxes, and the caller publishes
   };

@@ -10,10 +10,6 @@
 namespace quadrille::runtime {
 namespace {
 
-constexpr std::size_t max_queued_jobs = 4096;
-constexpr std::size_t max_queued_bytes = 32U << 20U;
-/// For batches, the leases, the relay and steps that make no call.
-constexpr int reserved_connections = 4;
 const Backoff after_error{std::chrono::milliseconds(100), std::chrono::seconds(10)};
 const Backoff while_blocked{std::chrono::milliseconds(4), std::chrono::milliseconds(500)};
 const Backoff while_caller_waits{std::chrono::milliseconds(2), std::chrono::milliseconds(16)};
@@ -29,11 +25,12 @@ Engine::Engine(Context context, Settings settings)
                    context_.store,
                    context_.leases,
                    context_.clock,
+                   tuning_,
                    settings_.limits,
                    settings_.step_limits,
                    std::clamp(settings_.max_attempts, 2U, 5U),
-                   std::max(1, settings_.database_connections - reserved_connections)},
-      profiles_(settings_.step_limits, settings_.trial_runs, std::max(1, environment_.step_connections / 2)),
+                   std::max(1, settings_.database_connections - tuning_.reserved_connections)},
+      profiles_(settings_.step_limits, tuning_, std::max(1, environment_.step_connections / 2)),
       scheduler_(profiles_) {
   for (const auto& [name, limit] : settings_.step_limits) {
     if (name == all_steps || context_.part.declared().find_step(name) != nullptr) continue;
@@ -63,7 +60,7 @@ bool Engine::await_room(const JobSource& source, std::chrono::milliseconds timeo
   std::unique_lock lock(mutex_);
   const auto has_room = [&] {
     const auto [jobs, bytes] = scheduler_.load_of(source);
-    return jobs < max_queued_jobs && bytes < max_queued_bytes &&
+    return jobs < tuning_.max_queued_jobs && bytes < tuning_.max_queued_bytes &&
            (!saturating_.contains(&source) || jobs < tasks_.size() + 2 * settings_.batch);
   };
   return settings_.drive == Drive::steps || changed_.wait_for(lock, timeout, has_room);
@@ -86,10 +83,9 @@ std::optional<Instant> Engine::next_start() const {
 void Engine::start_batch() {
   // Jobs that arrive during a commit form the next batch. A second batch starts only if the first is held up, because
   // concurrent batches would wait for each other's resources.
-  constexpr std::chrono::milliseconds held_up{500};
   if (settings_.drive == Drive::steps || is_batch_posted_ || phase_ == Phase::aborting || batches_.size() > 1) return;
   const auto now = context_.clock.steady();
-  if (!batches_.empty() && now < batches_.front() + held_up) return;
+  if (!batches_.empty() && now < batches_.front() + tuning_.second_batch_after) return;
   if (!scheduler_.needs_batch(settings_.batch, now)) return saturating_.clear();  // the watchdog asks again
   is_batch_posted_ = true;
   workers_->post([this] { run_batch(); });
@@ -104,7 +100,7 @@ bool Engine::run_batch(const std::string& only_key) {
   const auto all = settings_.step_limits.find(all_steps);
   const bool is_taken = abandoned_ > 0 && all != settings_.step_limits.end() && all->second.concurrency == 1;
   const bool may_launch =
-      phase_ == Phase::running && tasks_.size() < max_step_threads && !is_taken && !step_workers_.is_starved();
+      phase_ == Phase::running && tasks_.size() < tuning_.max_step_threads && !is_taken && !step_workers_.is_starved();
   const auto now = context_.clock.steady();
   jobs = scheduler_.take({settings_.batch, may_launch, only_key}, now);
   saturating_.clear();
@@ -128,12 +124,11 @@ void Engine::transact(std::span<const JobPtr> jobs, std::shared_ptr<StepSession:
   auto decided = rest;
   std::erase_if(decided, [](const JobPtr& job) { return !job->state.decision || job->state.calls.records.empty(); });
   std::set<JobPtr> with_workers;
-  StepTransaction::Workers workers;
-  if (settings_.drive == Drive::threads)
-    workers = [&](auto chains) {
-      with_workers.merge(run_briefly(std::move(chains)));
-      return with_workers;
-    };
+  std::vector<std::vector<JobPtr>> late;
+  const StepTransaction::Workers workers = [&](auto chains) {
+    with_workers.merge(run_briefly(std::move(chains), late));
+    return with_workers;
+  };
   StepTransaction::Result result;
   do {
     StepTransaction transaction(environment_, rest, own != nullptr);
@@ -162,6 +157,7 @@ void Engine::transact(std::span<const JobPtr> jobs, std::shared_ptr<StepSession:
   for (const auto& job : jobs)
     if (!with_workers.contains(job)) (job->stage == Stage::running ? loaded : others).push_back(job);
   settle(others);
+  launch(std::move(late));
   launch(chains_of(loaded));
 }
 

@@ -22,7 +22,7 @@ class Engine {
     std::size_t batch = 100;
     int database_connections = 8;
     std::uint32_t max_attempts = 12;
-    std::uint32_t trial_runs = 3;  ///< see StepProfiles
+    Tuning tuning;
     Limits limits;
     StepLimits step_limits;
     Drive drive = Drive::threads;
@@ -89,7 +89,6 @@ class Engine {
     std::optional<KeyLocks::Attempt> counting{};  ///< of a run that has timed out, which may outlive its source
   };
   using TaskRef = std::list<Task>::iterator;
-  static constexpr std::size_t max_step_threads = 2048;
   static constexpr std::size_t few_tasks = 8;
 
   // engine.cpp
@@ -109,7 +108,9 @@ class Engine {
   // workers.cpp
   void launch(std::vector<std::vector<JobPtr>> chains, const std::shared_ptr<Waiter>& waiter = nullptr);
   /// See StepTransaction::Workers.
-  [[nodiscard]] std::set<JobPtr> run_briefly(std::vector<std::vector<JobPtr>> chains);
+  /// With Drive::steps, `late` gets the chains that are to run after the transaction.
+  [[nodiscard]] std::set<JobPtr> run_briefly(std::vector<std::vector<JobPtr>> chains,
+                                             std::vector<std::vector<JobPtr>>& late);
   void run_chain(TaskRef task);
   /// Commits a change of attempts. `what` describes it in a warning.
   void change_attempts(const char* what, const std::function<void(KeyLocks&)>& change) const;
@@ -125,6 +126,7 @@ class Engine {
 
   const Context context_;
   const Settings settings_;
+  const Tuning& tuning_ = settings_.tuning;
   EventHandler handler_;
   StepEnvironment environment_;
   mutable std::mutex mutex_;

@@ -10,15 +10,13 @@ void Job::discard_result() {
   state.aggregates.clear();
 }
 
-void Job::fail(Failure failure, Instant now) {
-  constexpr std::uint32_t free_contentions = 5;
-  constexpr std::uint32_t free_busy_runs = 12;  // about half a minute
+void Job::fail(Failure failure, Instant now, const Tuning& tuning) {
   discard_result();
-  if (failure.kind == Failure::Kind::contention && ++state.contentions <= free_contentions) return;
+  if (failure.kind == Failure::Kind::contention && ++state.contentions <= tuning.free_contentions) return;
   if (failure.kind == Failure::Kind::busy) {
     state.may_defer = false;
-    state.not_before = now + lock_timeout_after(state.busy_runs);
-    if (++state.busy_runs <= free_busy_runs) return;
+    state.not_before = now + tuning.lock_timeout_after(state.busy_runs);
+    if (++state.busy_runs <= tuning.free_busy_runs) return;
     failure.kind = Failure::Kind::transient;
   }
   state.failure = std::move(failure);

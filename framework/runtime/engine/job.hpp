@@ -2,6 +2,7 @@
 
 #include "runtime/common/fault_point.hpp"
 #include "runtime/engine/crash_count.hpp"
+#include "runtime/engine/tuning.hpp"
 #include "runtime/fencing/gate.hpp"
 #include "runtime/steps/failure.hpp"
 #include "runtime/steps/supervision.hpp"
@@ -22,16 +23,6 @@ using Instant = std::chrono::steady_clock::time_point;
 inline constexpr std::chrono::hours response_retention{24};
 /// How long an orchestrator's command is known to have succeeded.
 inline constexpr std::chrono::days executed_command_retention{30};
-
-/// A step that waits this long for a lock gives up its transaction and runs again later. The time grows with each run
-/// that ended so.
-inline constexpr std::chrono::milliseconds longest_lock_timeout{1600};
-[[nodiscard]] inline std::chrono::milliseconds lock_timeout_after(std::uint32_t busy_runs) {
-  return longest_lock_timeout / (1U << (4 - std::min(busy_runs, 4U)));
-}
-
-/// From this many failed commits on, a job's writes are checked separately, to find the job at fault.
-inline constexpr std::uint32_t commits_before_blame = 2;
 
 /// The rows that the jobs of a transaction need. They are read together.
 struct RowRequest {
@@ -196,7 +187,7 @@ class Job {
   /// The steps have to run again.
   void discard_result();
   /// A failure that others have caused only repeats the run, unless that happens again and again.
-  void fail(Failure failure, Instant now);
+  void fail(Failure failure, Instant now, const Tuning& tuning);
 
   /// Takes the job's records, and keeps the results of its run that they lack.
   void load_calls(std::span<const CallRecord> stored, TimePoint now);

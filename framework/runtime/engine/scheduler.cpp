@@ -3,12 +3,6 @@
 #include <algorithm>
 
 namespace quadrille::runtime {
-namespace {
-
-/// A batch copies its events several times, and libpq never shrinks the buffers of a connection.
-constexpr std::size_t max_batch_bytes = 4U << 20U;
-
-}  // namespace
 
 void Scheduler::add(JobPtr job, Instant now) {
   auto& queue = queues_[job->about.key];
@@ -36,7 +30,6 @@ void Scheduler::make_idle(Queue& queue) {
 }
 
 std::vector<JobPtr> Scheduler::take(const Demand& demand, Instant now) {
-  constexpr std::size_t max_keys = 500;  // each needs a place in PostgreSQL's shared lock table
   struct Cursor {
     std::list<Lane>::iterator lane;
     std::list<Queue*>::iterator next;
@@ -48,7 +41,8 @@ std::vector<JobPtr> Scheduler::take(const Demand& demand, Instant now) {
   std::map<std::uint64_t, std::vector<JobPtr>> taken;
   auto left = demand;
   std::size_t bytes = 0;
-  while (!cursors.empty() && bytes < max_batch_bytes && left.max_jobs > 0 && taken.size() < max_keys) {
+  while (!cursors.empty() && bytes < tuning_.max_batch_bytes && left.max_jobs > 0 &&
+         taken.size() < tuning_.max_batch_keys) {
     auto& [lane, next] = cursors.front();
     auto& queue = **next;
     std::vector<JobPtr> jobs;
@@ -81,7 +75,7 @@ bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
     if (entry.taken) break;
     auto& job = *entry.job;
     auto& state = job.state;
-    if (std::exchange(bytes, bytes + job.about.bytes) >= max_batch_bytes) break;
+    if (std::exchange(bytes, bytes + job.about.bytes) >= tuning_.max_batch_bytes) break;
     if (jobs.size() == demand.max_jobs || state.not_before > now) break;
     const bool runs = job.needs_run() && (is_loading || !job.about.may_wait);
     const bool is_alone = runs && profiles_.isolates(job);
@@ -225,14 +219,12 @@ void Scheduler::rebuild_lanes() {
 }
 
 bool Scheduler::needs_batch(std::size_t batch_size, Instant now) const {
-  constexpr std::chrono::milliseconds longest_wait{50};
-  constexpr std::size_t enough_jobs = 32;  // fewer than a consumer's window, so that a backlog never waits
   std::size_t jobs = 0;
   for (const auto& lane : lanes_)
     for (const auto* queue : lane.queues)
       for (const auto& entry : queue->entries)
-        if (!entry.job->about.may_wait || now >= entry.added + longest_wait ||
-            ++jobs >= std::min(batch_size, enough_jobs))
+        if (!entry.job->about.may_wait || now >= entry.added + tuning_.idle_event_wait ||
+            ++jobs >= std::min(batch_size, tuning_.enough_idle_events))
           return true;
   return false;
 }

@@ -84,6 +84,7 @@ class Scheduler {
   std::list<Entry>::iterator erase(Queue& queue, std::list<Entry>::iterator entry);
 
   StepProfiles& profiles_;
+  const Tuning& tuning_ = profiles_.tuning();
   std::unordered_map<std::string, Queue> queues_;
   std::list<Lane> lanes_;  ///< the one that was served last is at the end
   std::uint64_t turns_ = 0;

@@ -17,6 +17,7 @@ struct StepEnvironment {
   Store& store;
   const LeaseKeeper& leases;
   const Clock& clock;
+  const Tuning& tuning;
   const Limits limits;
   const StepLimits step_limits;
   const std::uint32_t max_crashes;

@@ -6,8 +6,6 @@
 namespace quadrille::runtime {
 namespace {
 
-constexpr std::uint64_t slow_by_chance = 8;  // runs in a row, on a busy machine
-
 std::chrono::nanoseconds start_interval(const StepLimit& limit) {
   return std::chrono::ceil<std::chrono::nanoseconds>(std::chrono::duration<double>(1 / limit.rate));
 }
@@ -25,7 +23,8 @@ bool StepProfiles::isolates(const Job& job) {
   return std::ranges::any_of(job.about.steps, [&](const std::string& step) {
     const auto& profile = of(step);
     return job.about.isolate || job.state.was_interrupted || !job.state.may_defer || profile.has_limit ||
-           profile.has_called || profile.quick_runs < trial_runs_ || profile.slow_in_a_row > slow_by_chance;
+           profile.has_called || profile.quick_runs < tuning_.trial_runs ||
+           profile.slow_in_a_row > tuning_.slow_by_chance;
   });
 }
 
@@ -34,20 +33,20 @@ StepProfiles::Habits StepProfiles::habits_of(const Job& job) {
   for (const auto& step : job.about.steps) {
     const auto& profile = of(step);
     habits.calls |= profile.has_called;
-    habits.is_very_slow |= profile.very_slow_in_a_row > slow_by_chance;
+    habits.is_very_slow |= profile.very_slow_in_a_row > tuning_.slow_by_chance;
     habits.is_serial |= profile.has_limit && std::min(profile.limit.concurrency, of(all_steps).limit.concurrency) == 1;
   }
   return habits;
 }
 
 void StepProfiles::observe(const Job& job, std::chrono::nanoseconds own_time, bool has_called) {
-  const bool was_quick = own_time < quick;
+  const bool was_quick = own_time < tuning_.quick;
   for (const auto& step : job.about.steps) {
     auto& profile = of(step);
     profile.has_called |= has_called;
     profile.quick_runs += was_quick ? 1 : 0;
     profile.slow_in_a_row = was_quick ? 0 : profile.slow_in_a_row + 1;
-    profile.very_slow_in_a_row = own_time < 10 * quick ? 0 : profile.very_slow_in_a_row + 1;
+    profile.very_slow_in_a_row = own_time < 10 * tuning_.quick ? 0 : profile.very_slow_in_a_row + 1;
   }
 }
 

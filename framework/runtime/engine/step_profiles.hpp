@@ -8,14 +8,11 @@ namespace quadrille::runtime {
 /// Knows which steps run under an attempt, and enforces the steps' limits. Not thread-safe.
 class StepProfiles {
  public:
-  /// A step whose own code takes longer several times in a row runs under an attempt until it is quick again.
-  static constexpr std::chrono::milliseconds quick{10};
+  /// At most `max_busy` jobs that have found a lock or the connections busy run at once.
+  StepProfiles(StepLimits limits, Tuning tuning, std::size_t max_busy = 1)
+      : limits_(std::move(limits)), tuning_(std::move(tuning)), max_busy_(max_busy) {}
 
-  /// A step runs under an attempt until it has had `trial_runs` quick runs, because it may turn out to call. At most
-  /// `max_busy` jobs that have found a lock or the connections busy run at once.
-  StepProfiles(StepLimits limits, std::uint32_t trial_runs, std::size_t max_busy = 1)
-      : limits_(std::move(limits)), trial_runs_(trial_runs), max_busy_(max_busy) {}
-
+  [[nodiscard]] const Tuning& tuning() const { return tuning_; }
   /// Whether the job runs alone on its keys, under an attempt.
   [[nodiscard]] bool isolates(const Job& job);
   struct Habits {
@@ -50,7 +47,7 @@ class StepProfiles {
   Profile& of(const std::string& step);
 
   const StepLimits limits_;
-  const std::uint32_t trial_runs_;
+  const Tuning tuning_;
   const std::size_t max_busy_;
   std::map<std::string, Profile> profiles_;
   std::set<const Job*> busy_;

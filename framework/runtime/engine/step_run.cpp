@@ -88,7 +88,7 @@ std::optional<StepSession::Result> StepRun::run() {
       failure->run = failed_run(unit_.tally(), failure->step, job->shown(failure->reason));
     if (job->source.traits.durable && (failure->kind != Failure::Kind::waiting || failure->is_postponed()))
       failure->reason += unit_.journal().advice();
-    job->fail(std::move(*failure), environment_.clock.steady());
+    job->fail(std::move(*failure), environment_.clock.steady(), environment_.tuning);
     if (state.failure) state.basis = chain_.last;
   } else {
     store_decision(*result);
@@ -102,7 +102,7 @@ void StepRun::store_decision(StepSession::Result& result) {
   state.deferred = std::move(result.deferred);
   state.mark = std::make_shared<std::atomic<bool>>(false);
   state.basis = std::exchange(chain_.last, state.mark);
-  if (result.own && result.has_failed) state.failed_commits = commits_before_blame;
+  if (result.own && result.has_failed) state.failed_commits = environment_.tuning.commits_before_blame;
   chain_.aggregates = unit_.take_aggregates();
   state.loaded_at = TimePoint::max();
   for (const auto& [key, aggregate] : chain_.aggregates)

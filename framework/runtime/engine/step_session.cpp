@@ -23,7 +23,7 @@ StepSession::StepSession(StepEnvironment& environment, const Job& job, Terms ter
       has_attempt_(job.state.has_attempt),
       attempt_seen_at_(job.state.loaded_at),
       may_defer_(job.state.may_defer && !terms.habits.is_serial),
-      lock_timeout_(lock_timeout_after(job.state.busy_runs)),
+      lock_timeout_(environment.tuning.lock_timeout_after(job.state.busy_runs)),
       resources_(
           [this](auto resources, auto holders) {
             Quantities::Balances balances;
@@ -144,9 +144,8 @@ std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const
   DeferredStatement plain{
       std::string(statement), {parameters.begin(), parameters.end()}, shape.table, shape.only_inserts};
   // Code for the older base classes may act on a result at once. The limit ends a loop that waits for an empty one.
-  constexpr std::size_t most_assumptions = 200;
   if (only_confirms(shape) && environment_.part.steps_obey_rules() &&
-      result_.deferred.changes.size() < most_assumptions) {
+      result_.deferred.changes.size() < environment_.tuning.max_assumed_rows) {
     shape.kind = SqlShape::Kind::write;
     plain.rows = {SqlRow{"1"}};
   }
@@ -209,8 +208,8 @@ void StepSession::before_outside_call() {
   guarded([this] {
     if (result_.own) result_.own->turn.reset();
   });
-  may_defer_ &= queries_.empty();        // a second run might read other rows, and then leave this call out
-  lock_timeout_ = longest_lock_timeout;  // from now on, giving up may mean calling again
+  may_defer_ &= queries_.empty();  // a second run might read other rows, and then leave this call out
+  lock_timeout_ = environment_.tuning.longest_lock_timeout;  // from now on, giving up may mean calling again
 }
 
 void StepSession::check_attempt() {

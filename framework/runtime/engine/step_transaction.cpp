@@ -56,7 +56,7 @@ StepTransaction::Result StepTransaction::run(Transaction& transaction, const Wor
   auto rows = read(transaction, unit, now);
   try {
     carry_out(jobs_, rows, unit, guard);
-    if (workers && result_.outdated.empty()) carry_out(run_quick(workers, rows), rows, unit, guard);
+    if (result_.outdated.empty()) carry_out(run_quick(workers, rows), rows, unit, guard);
     if (result_.outdated.empty()) send_statements(transaction);
     if (!result_.outdated.empty()) return std::move(result_);
     guard.write();
@@ -68,7 +68,8 @@ StepTransaction::Result StepTransaction::run(Transaction& transaction, const Wor
     if (error.resource().empty()) throw;
     for (const auto& [resource, job] : resource_users_)
       if (resource == error.resource() && job->state.decision)
-        result_.outdated.emplace_back(job)->fail(current_failure(job->step_name()), environment_.clock.steady());
+        result_.outdated.emplace_back(job)->fail(current_failure(job->step_name()), environment_.clock.steady(),
+                                                 environment_.tuning);
   }
   return std::move(result_);
 }
@@ -79,7 +80,8 @@ void StepTransaction::select(KeyGuard& guard) {
   std::erase_if(jobs_, [&](const JobPtr& job) {
     auto& state = job->state;
     if (stopped.contains(job->about.key)) return true;
-    state.may_defer &= state.failed_commits < commits_before_blame || state.deferred.changes.empty();
+    state.may_defer &=
+        state.failed_commits < environment_.tuning.commits_before_blame || state.deferred.changes.empty();
     if (has_lost_basis(*job, decisions) || (!state.may_defer && !state.deferred.changes.empty())) job->discard_result();
     if ((job->stage == Stage::committing && job->needs_run() && !job->about.may_wait) ||
         !guard.admit(*job, environment_.clock))
@@ -204,7 +206,8 @@ bool StepTransaction::admit(Job& job, JobRows& rows) {
                                      job.about.steps, rows.now);
   // Without an attempt, nothing has kept other instances off the key since the decision.
   if (call != nullptr && (job.needs_run() || (state.decision && !state.has_attempt)))
-    job.fail(to_failure(AwaitsCall(*call, rows.now), job.step_name()), environment_.clock.steady());
+    job.fail(to_failure(AwaitsCall(*call, rows.now), job.step_name()), environment_.clock.steady(),
+             environment_.tuning);
   return true;
 }
 
@@ -277,7 +280,7 @@ bool StepTransaction::adopt(const JobPtr& job, const Decision& decision, JobRows
     job->discard_result();
     return false;
   }
-  const bool blames = state.failed_commits >= commits_before_blame;
+  const bool blames = state.failed_commits >= environment_.tuning.commits_before_blame;
   reached_commit_ |= blames;
   if (blames && job != jobs_.front()) unit.flush();  // a fault in the writes of earlier jobs is not this job's
   try {
@@ -294,7 +297,7 @@ bool StepTransaction::adopt(const JobPtr& job, const Decision& decision, JobRows
     }
     auto failure = current_failure(job->step_name());
     failure.run = failed_run(decision.tally, failure.step, job->shown(failure.reason));
-    job->fail(std::move(failure), environment_.clock.steady());
+    job->fail(std::move(failure), environment_.clock.steady(), environment_.tuning);
     return false;
   }
   adopted_.insert(state.mark);

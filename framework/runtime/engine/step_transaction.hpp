@@ -22,7 +22,7 @@ class StepTransaction {
   /// Gives chains to the workers, and takes back those that decide at once. Returns the jobs that stay there.
   using Workers = std::function<std::set<JobPtr>(std::vector<std::vector<JobPtr>> chains)>;
   /// Moves the jobs that have succeeded to the stage `running` or `done`. Throws what the store throws.
-  /// With `workers`, jobs that need no attempt can be loaded and recorded by the same transaction.
+  /// Jobs that need no attempt can be loaded and recorded by the same transaction.
   [[nodiscard]] Result run(Transaction& transaction, const Workers& workers);
   /// False if run() threw before it sent what the jobs have decided, so that none of them can be the cause.
   [[nodiscard]] bool reached_commit() const { return reached_commit_; }

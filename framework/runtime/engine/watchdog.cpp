@@ -49,15 +49,14 @@ void Engine::watch(const std::stop_token& stopping) {
 }
 
 void Engine::watch_task(Task& task) {
-  constexpr std::chrono::milliseconds chain_patience{100};
   if (task.run == nullptr || task.is_abandoned) return;
   const auto job = task.run->job;
   const auto elapsed = context_.clock.steady() - task.run->began;
   const auto timeout = timeout_of(*job, settings_.step_limits);
-  if (elapsed < std::min(timeout, chain_patience) && phase_ != Phase::aborting) return;
-  if (elapsed > 2 * longest_lock_timeout) profiles_.end_busy(*job);
+  if (elapsed < std::min(timeout, tuning_.chain_patience) && phase_ != Phase::aborting) return;
+  if (elapsed > 2 * tuning_.longest_lock_timeout) profiles_.end_busy(*job);
   if (!std::exchange(task.is_slow, true)) {  // the other jobs of its chain go on without it
-    if (task.waiter) profiles_.observe(*job, StepProfiles::quick, false);
+    if (task.waiter) profiles_.observe(*job, tuning_.quick, false);
     auto others = std::exchange(task.jobs, {job});
     std::erase(others, job);
     task.next = 0;
@@ -171,7 +170,8 @@ Engine::Health Engine::health() const {
   auto failing = scheduler_.size() > 0 && now >= failing_since_ + failing_after ? last_error_ : "";
   return {.hanging = hanging_,
           .failing = std::move(failing),
-          .stalled = abandoned_ >= max_step_threads || (!batches_.empty() && now >= batches_.front() + stalled_after),
+          .stalled =
+              abandoned_ >= tuning_.max_step_threads || (!batches_.empty() && now >= batches_.front() + stalled_after),
           .abandoned = abandoned_};
 }
 

@@ -25,13 +25,17 @@ void Engine::launch(std::vector<std::vector<JobPtr>> chains, const std::shared_p
   }
 }
 
-std::set<JobPtr> Engine::run_briefly(std::vector<std::vector<JobPtr>> chains) {
+std::set<JobPtr> Engine::run_briefly(std::vector<std::vector<JobPtr>> chains, std::vector<std::vector<JobPtr>>& late) {
   const auto waiter = std::make_shared<Waiter>();
   for (const auto& chain : chains) waiter->unfinished.insert(chain.begin(), chain.end());
+  const bool is_stepped = settings_.drive == Drive::steps;
+  for (auto& chain : chains)
+    if (is_stepped && tuning_.finishes_in_time && !tuning_.finishes_in_time()) late.push_back(std::exchange(chain, {}));
+  std::erase(chains, std::vector<JobPtr>());
   launch(std::move(chains), waiter);
   std::unique_lock lock(mutex_);
-  for (int round = 0; round < 5; ++round)
-    if (const auto runs = waiter->runs; waiter->finished.wait_for(lock, StepProfiles::quick, [&] {
+  for (std::uint32_t round = 0; !is_stepped && round < tuning_.quick_rounds; ++round)
+    if (const auto runs = waiter->runs; waiter->finished.wait_for(lock, tuning_.quick, [&] {
           return waiter->unfinished.empty();
         }) || runs == waiter->runs)
       break;

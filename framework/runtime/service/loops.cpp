@@ -43,7 +43,7 @@ Loops::Loops(const Part& part, const Ports& ports, const telemetry::Log& log, te
                   Engine::Settings{.batch = settings_.batch,
                                    .database_connections = settings_.database_connections,
                                    .max_attempts = settings_.retry.max_attempts,
-                                   .trial_runs = settings_.trial_runs,
+                                   .tuning = settings_.tuning,
                                    .limits = limits,
                                    .step_limits = settings_.step_limits,
                                    .drive = settings_.drive});

@@ -41,7 +41,7 @@ class Loops {
     Drive drive = Drive::threads;
     int database_connections = 8;
     StepLimits step_limits;
-    std::uint32_t trial_runs = Engine::Settings{}.trial_runs;
+    Tuning tuning;
     Layout layout;
   };
   struct Ports {

@@ -220,7 +220,7 @@ TEST(RestartOutsideABatch, PassesTheHandlersOfItsStep) {
     }
   } service;
   quadrille::testing::Role role(service);
-  quadrille::testing::World world(quadrille::testing::World::Settings{.trial_runs = 0});
+  quadrille::testing::World world(quadrille::testing::World::Settings{.tuning = {.trial_runs = 0}});
   world.add(role);
   world.command(make<fair::Donate>("id: 'a'"));
   EXPECT_EQ(service.calls, 1);

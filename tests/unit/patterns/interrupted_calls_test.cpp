@@ -165,7 +165,7 @@ TEST(RolledBackBatch, ItsTimerDoesNotOvertakeAPivotThatHasCalledMeanwhile) {
   FakeProvider provider;
   service.provider = fair::provider_of(provider);
   quadrille::testing::Role role(service);
-  World world(World::Settings{.trial_runs = 0});
+  World world(World::Settings{.tuning = {.trial_runs = 0}});
   world.add(role, 2);
   world.command(make<fair::OrderTickets>("id: 'a'"));
   world.advance(899s);
@@ -234,7 +234,7 @@ TEST(ClaimInABatch, DoesNotEndTheCallOfItsMessage) {
   FakeProvider provider;
   service.provider = fair::provider_of(provider);
   quadrille::testing::Role role(service);
-  World world(World::Settings{.trial_runs = 0, .relays = false});
+  World world(World::Settings{.tuning = {.trial_runs = 0}, .relays = false});
   world.add(role);
   world.command(make<fair::OrderTickets>("id: 'a'"));
   world.settle();

@@ -42,7 +42,7 @@ TEST(Scheduler, KeepsOrderExclusionAndLimitsUnderRandomSchedules) {
   for (unsigned seed = 0; seed < 200; ++seed) {
     SCOPED_TRACE(seed);
     std::mt19937 random(seed);
-    StepProfiles profiles({{"Slow", {.concurrency = 2}}}, 0);
+    StepProfiles profiles({{"Slow", {.concurrency = 2}}}, {.trial_runs = 0});
     Scheduler scheduler(profiles);
     std::map<std::string, std::vector<JobPtr>> added;
     std::map<std::string, std::vector<JobPtr>> done;
@@ -60,7 +60,7 @@ TEST(Scheduler, KeepsOrderExclusionAndLimitsUnderRandomSchedules) {
         job->state.has_attempt |= job->stage == Stage::loading && job->state.wants_attempt;
         (commits && job->stage == Stage::loading ? loaded : others).push_back(job);
         if (commits && job->stage == Stage::committing) done[job->about.key].emplace_back(job)->stage = Stage::done;
-        if (!commits && random() % 2 == 0) job->fail({.kind = Failure::Kind::contention}, {});
+        if (!commits && random() % 2 == 0) job->fail({.kind = Failure::Kind::contention}, {}, {});
       }
       scheduler.settle(others);
       std::ranges::copy(chains_of(loaded), std::back_inserter(running));
@@ -86,7 +86,7 @@ TEST(Scheduler, KeepsOrderExclusionAndLimitsUnderRandomSchedules) {
 }
 
 TEST(Scheduler, EventsWithoutAStepWaitBrieflyForAnotherJobOrAFullBatch) {
-  StepProfiles profiles({}, 0);
+  StepProfiles profiles({}, {.trial_runs = 0});
   const auto with_jobs = [&](int count) {
     auto scheduler = std::make_unique<Scheduler>(profiles);
     for (int id = 0; id < count; ++id) scheduler->add(job_of(id, std::to_string(id % 3), ""), Instant{});
@@ -115,7 +115,7 @@ TEST(FanOutItem, OvertakesOnlyOtherItemsOfItsFanOutWithOtherKeys) {
 TEST(Scheduler, StartsAStepAtItsRate) {
   StepLimits limits;
   read_step_limit("Charge.rate=600/m", limits);
-  StepProfiles profiles(limits, 0);
+  StepProfiles profiles(limits, {.trial_runs = 0});
   Scheduler scheduler(profiles);
   for (int i = 0; i < 200; ++i) scheduler.add(job_of(i, std::to_string(i), "Charge"));
   std::size_t started = 0;
@@ -125,7 +125,7 @@ TEST(Scheduler, StartsAStepAtItsRate) {
 }
 
 TEST(Scheduler, GivesEachStepItsShareOfABatch) {
-  StepProfiles profiles({}, 0);
+  StepProfiles profiles({}, {.trial_runs = 0});
   Scheduler scheduler(profiles);
   for (int i = 0; i < 1000; ++i) scheduler.add(job_of(i, std::to_string(i), i < 980 ? "Flood" : "Rare"));
   EXPECT_EQ(std::ranges::count(scheduler.take({30}, {}), "Rare", &Job::step_name), 15);
@@ -151,7 +151,7 @@ TEST(CrashCount, KeepsNamedAndUnknownEndsApart) {
 }
 
 TEST(StepProfiles, SkipTheAttemptWhileAStepIsQuickAndHasNeverCalled) {
-  StepProfiles profiles({}, 1);
+  StepProfiles profiles({}, {.trial_runs = 1});
   const auto job = job_of(0, "a", "Charge");
   const auto isolates_after = [&](int runs, bool was_quick, bool has_called) {
     for (; runs > 0; --runs) profiles.observe(*job, was_quick ? 1ms : 20ms, has_called);

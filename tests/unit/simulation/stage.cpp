@@ -19,7 +19,7 @@ using namespace quadrille;
 using namespace quadrille::testing;
 using std::chrono::milliseconds;
 
-Stage::Stage(Cast& cast, Flaw flaw, std::uint32_t trial_runs) : World({.trial_runs = trial_runs}), flaw_(flaw) {
+Stage::Stage(Cast& cast, Flaw flaw, std::uint32_t trial_runs) : World({.tuning = {.trial_runs = trial_runs}}), flaw_(flaw) {
   for (std::size_t i = 0; i < participants; ++i) {
     ledgers_.push_back(std::make_unique<Ledger>(cast.roles[i].part.name(), history_));
     auto& ledger = *ledgers_.back();
