@@ -1,7 +1,7 @@
 // Connects the older functions and base classes to one run of a step.
 #include "compat/released_calls.hpp"
 #include "compat/tentative_database.hpp"
-#include "core/sql_statement.hpp"
+#include "core/sql_shape.hpp"
 #include "quadrille/history.hpp"
 #include "runtime/steps/step_runner.hpp"
 

@@ -1,56 +1,136 @@
 #include "core/sql_shape.hpp"
 
-#include "core/lower_case.hpp"
-#include "core/sql_statement.hpp"
+#include "core/sql_tokens.hpp"
 
 namespace quadrille {
 namespace {
 
-bool is_in_sql_word(unsigned char c) { return c >= 0x80 || c == '_' || std::isalnum(c) != 0; }
-
-/// Empty at the end of the text.
-std::string take_any_word(std::string_view& text) {
-  const auto* first = std::ranges::find_if(text, is_in_sql_word);
-  const auto* last = std::find_if_not(first, text.end(), is_in_sql_word);
-  text = {last, text.end()};
-  return lower_case(std::string(first, last));
+bool is_sql_time(const SqlToken& token) {
+  return token.is_any({"now", "current_timestamp", "clock_timestamp", "localtimestamp", "statement_timestamp"});
 }
 
-std::string written_table(std::string_view rest) {
-  for (;;) {
-    auto word = take_any_word(rest);
-    const bool is_schema = rest.starts_with('.') || rest.starts_with("\".");
-    if (!is_schema && word != "into" && word != "from" && word != "only") return word;
+/// The index of the last part of the name that begins at `at`.
+std::size_t last_part(const SqlTokens& tokens, std::size_t at) {
+  while (tokens[at + 1].is(".") && tokens[at + 2].is_name()) at += 2;
+  return at;
+}
+
+/// Whether the assignment at `at` is like `n = n + 1` or `changed_at = now()`.
+bool is_adjustment(const SqlTokens& tokens, std::size_t at) {
+  const auto value = last_part(tokens, at + 2);
+  return tokens[at + 1].is("=") && (is_sql_time(tokens[value]) ||
+                                    (tokens[value].is_name() && tokens[value].value == tokens[at].value &&
+                                     !tokens[at + 2].is("excluded") && tokens[value + 1].is_any({"+", "-", "*", "|"})));
+}
+
+/// Adds the write whose verb is at `at`, if there is one.
+void add_write(const SqlTokens& tokens, std::size_t at, SqlShape& shape) {
+  using enum SqlWrite::Kind;
+  const auto& verb = tokens[at];
+  const bool may_insert = verb.is_any({"insert", "merge"});
+  auto first = at + 1;
+  if (!verb.is("update") && !tokens[first++].is(may_insert ? "into" : "from")) return;
+  first += tokens[first].is("only") ? 1 : 0;
+  if (!tokens[first].is_name() || tokens[first].is("set") || tokens[at - 1].is_any({"for", "key"})) return;
+  const auto last = last_part(tokens, first);
+  SqlWrite write{tokens[last].value, verb.is("delete") ? overwrites : inserts};
+  for (auto i = first; i <= last; ++i) write.name += tokens[i].text;
+  bool is_in_set = false;
+  for (auto i = last + 1; i < tokens.size() && tokens[i].depth >= verb.depth && !tokens[i].is(";"); ++i) {
+    const auto& token = tokens[i];
+    if (token.depth > verb.depth) continue;
+    if (token.is_any({"where", "returning", "from"}) && !tokens[i - 1].is("distinct")) is_in_set = false;
+    is_in_set |= token.is("set");
+    if (token.is("delete") || (is_in_set && token.is_any({"set", ","})))
+      write.kind = std::max(write.kind, is_adjustment(tokens, i + 1) ? adjusts : may_insert ? upserts : overwrites);
+  }
+  shape.writes.push_back(std::move(write));
+}
+
+void add_source(const SqlTokens& tokens, std::size_t first, SqlShape& shape) {
+  first += tokens[first].is_any({"only", "lateral"}) ? 1 : 0;
+  const auto last = last_part(tokens, first);
+  if (!tokens[first].is_name() || tokens[first].is_any({"select", "with", "values"}) || tokens[last + 1].is("("))
+    return;
+  const auto& next = tokens[last + (tokens[last + 1].is("as") ? 2 : 1)];
+  const bool has_alias =
+      next.is_name() && !next.is_any({"where", "join", "inner", "left", "right", "full", "cross", "natural", "on",
+                                      "using", "order", "limit", "offset", "fetch", "tablesample"});
+  shape.sources.push_back({tokens[last].value, std::string((has_alias ? next : tokens[last]).text)});
+}
+
+void add_sources(const SqlTokens& tokens, SqlShape& shape) {
+  std::vector<bool> is_in_from;  // by depth
+  bool is_before_source = false;
+  for (std::size_t i = 0; i < tokens.size(); ++i) {
+    const auto& token = tokens[i];
+    is_in_from.resize(static_cast<std::size_t>(token.depth) + 1);
+    if (token.is("(")) {
+      is_in_from.push_back(is_before_source && !tokens[i - 1].is("using"));
+      is_before_source = is_in_from.back();
+    } else if (token.is_any({"from", "join", "using", "table"}) && !tokens[i - 1].is_any({"delete", "distinct"})) {
+      is_in_from.back() = is_before_source = true;
+    } else {
+      if (token.is_any({"select", "where", "group", "order", "returning", "set", "for", ";"}))
+        is_in_from.back() = false;
+      is_before_source = token.is(",") && is_in_from.back();
+    }
+    if (is_before_source) add_source(tokens, i + 1, shape);
   }
 }
 
 }  // namespace
 
-std::vector<std::string> sql_words(std::string_view text) {
-  std::vector<std::string> words;
-  for (auto word = take_any_word(text); !word.empty(); word = take_any_word(text)) words.push_back(std::move(word));
-  return words;
+SqlShape shape_of(std::string_view statement) {
+  const SqlTokens tokens(statement);
+  SqlShape shape;
+  auto size = tokens.size();
+  while (tokens[size - 1].is(";")) --size;
+  if (size == 0) return shape;
+  const auto last = tokens[size - 1].text;
+  shape.end = static_cast<std::size_t>(last.data() - statement.data()) + last.size();
+  std::multiset<std::string_view> words;
+  for (std::size_t i = 0; i < size; ++i) {
+    const auto& token = tokens[i];
+    if (token.is_name()) shape.names.insert(token.value);
+    if (token.is_name() && tokens[i + 1].is("(") && !tokens[i - 1].is("into")) shape.functions.insert(token.value);
+    if (token.kind != SqlToken::Kind::word || tokens[i - 1].is(".")) continue;
+    if (words.empty()) shape.verb = token.value;
+    words.insert(token.value);
+    if (token.is_any({"insert", "update", "delete", "merge"})) add_write(tokens, i, shape);
+    shape.locks_rows |= token.is("for") && tokens[i + 1].is_any({"update", "no", "share"});
+    shape.has_order_by |= token.is("order") && tokens[i + 1].is("by");
+    shape.varies |= token.is_any({"random", "nextval", "gen_random_uuid", "uuid_generate_v4", "uuidv4", "uuidv7"}) ||
+                    (is_sql_time(token) && !words.contains("from"));
+  }
+  add_sources(tokens, shape);
+  const auto has = [&](std::initializer_list<std::string_view> wanted) {
+    return std::ranges::any_of(wanted, [&](std::string_view word) { return words.contains(word); });
+  };
+  const bool selects =
+      shape.verb == "select" || shape.verb == "with" || shape.verb == "values" || shape.verb == "table";
+  const bool writes = tokens[0].is_any({"insert", "update", "delete"}) && !shape.writes.empty();
+  shape.returns_rows = selects || has({"returning"});
+  shape.only_confirms = writes && tokens[size - 2].is("returning") && last == "1";
+  if (writes && !shape.returns_rows) shape.kind = SqlShape::Kind::write;
+  if (selects && shape.writes.empty() && !shape.locks_rows && !has({"into"})) shape.kind = SqlShape::Kind::query;
+  shape.is_simple = words.count("select") + words.count("table") == 1 && !tokens[0].is_any({"with", "("}) &&
+                    !has({"group", "having", "over", "for"}) && !tokens[1].is("distinct");
+  return shape;
 }
 
-SqlShape shape_of(std::string_view statement) {
-  const auto verb = take_sql_word(statement);
-  SqlShape shape{.words = sql_words(statement)};
-  const auto has = [&](std::initializer_list<std::string_view> wanted) {
-    return std::ranges::find_first_of(shape.words, wanted) != shape.words.end();
-  };
-  if (verb == "INSERT" || verb == "UPDATE" || verb == "DELETE") {
-    shape.table = written_table(statement);
-    shape.only_inserts = verb == "INSERT" && !has({"update"});
-    if (!has({"returning"})) shape.kind = SqlShape::Kind::write;
-  } else if ((verb == "SELECT" || verb == "WITH") && !has({"into", "update", "delete", "share"})) {
-    shape.kind = SqlShape::Kind::query;
-  }
-  const auto is_lock = [](const auto& first, const auto& second) {
-    return (first == "for" || first == "key") && (second == "update" || second == "share");
-  };
-  shape.reads_unlocked = (verb == "SELECT" || verb == "WITH") && has({"from", "table"}) &&
-                         std::ranges::adjacent_find(shape.words, is_lock) == shape.words.end();
-  return shape;
+SqlControl control_of(std::string_view statement) {
+  const SqlTokens tokens(statement, 3);
+  const auto& first = tokens[0];
+  const auto is_followed_by = [&](std::string_view word) { return tokens[1].is(word) || tokens[2].is(word); };
+  if (first.is_any({"begin", "start"})) return SqlControl::begin;
+  if (first.is_any({"commit", "end"})) return SqlControl::commit;
+  if (first.is_any({"rollback", "abort"})) return is_followed_by("to") ? SqlControl::rollback_to : SqlControl::rollback;
+  if (first.is("savepoint")) return SqlControl::savepoint;
+  if (first.is("release")) return SqlControl::release;
+  if ((first.is("prepare") && tokens[1].is("transaction")) || (first.is("deallocate") && is_followed_by("all")))
+    return SqlControl::unsupported;
+  return first.is("prepare") ? SqlControl::prepare : SqlControl::none;
 }
 
 }  // namespace quadrille

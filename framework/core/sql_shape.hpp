@@ -1,29 +1,74 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace quadrille {
 
-/// What the text of an SQL statement reveals. Words in literals and comments count too, so a doubt means `other`.
+/// A change that a statement makes to a table.
+struct SqlWrite {
+  enum class Kind : std::uint8_t {
+    inserts,     ///< it only adds rows
+    adjusts,     ///< each new value follows from the old one, as in `n = n + 1`
+    overwrites,  ///< any other UPDATE or DELETE
+    upserts,     ///< it overwrites a row, or else adds it
+  };
+  std::string table;  ///< without its schema and quotes
+  Kind kind = Kind::inserts;
+  std::string name{};  ///< the table as SQL text
+
+  auto operator<=>(const SqlWrite&) const = default;
+};
+
+/// What the text of an SQL statement reveals.
 struct SqlShape {
   enum class Kind : std::uint8_t {
-    query,  ///< a SELECT without a row lock
+    query,  ///< a SELECT that writes nothing, and locks no row against updates
     write,  ///< an INSERT, UPDATE or DELETE that returns no rows
     other,
   };
+  struct Source {
+    std::string table;
+    std::string alias;  ///< as SQL text
+  };
   Kind kind = Kind::other;
-  std::string table;  ///< the target of any INSERT, UPDATE or DELETE, without its schema
-  bool only_inserts = false;
-  bool reads_unlocked = false;  ///< a SELECT or WITH that reads a relation, and has no locking clause
-  std::vector<std::string> words;
+  std::string verb;  ///< the first word
+  bool returns_rows = false;
+  bool only_confirms = false;  ///< an INSERT, UPDATE or DELETE that ends in RETURNING 1
+  bool locks_rows = false;
+  bool has_order_by = false;
+  bool is_simple = false;  ///< one SELECT that neither groups rows nor has a subquery
+  bool varies = false;     ///< its result has a random value or the time
+  std::size_t end = 0;     ///< of its text, before a last semicolon and comments
+  std::set<std::string> names;
+  std::set<std::string> functions;
+  std::vector<Source> sources;
+  std::vector<SqlWrite> writes;
+
+  [[nodiscard]] bool only_reads() const { return (verb == "select" || verb == "with") && writes.empty(); }
 };
 
+/// For the body of a function, the names, functions, sources and writes are those of all its statements.
 [[nodiscard]] SqlShape shape_of(std::string_view statement);
 
-/// The keywords and the parts of identifiers in a text, in lower case.
-[[nodiscard]] std::vector<std::string> sql_words(std::string_view text);
+[[nodiscard]] inline bool asks_for_rows(std::string_view statement) { return shape_of(statement).returns_rows; }
+
+/// What a statement does to its transaction or connection.
+enum class SqlControl : std::uint8_t {
+  none,
+  begin,
+  commit,
+  rollback,
+  savepoint,
+  release,
+  rollback_to,
+  prepare,
+  unsupported
+};
+
+[[nodiscard]] SqlControl control_of(std::string_view statement);
 
 }  // namespace quadrille

@@ -47,8 +47,8 @@ bool PlainStatements::contains(const SqlShape& statement) {
   refresh();
   const std::scoped_lock lock(mutex_);
   std::erase_if(suspended_, [](const auto& table) { return table.second <= std::chrono::steady_clock::now(); });
-  return names_ && !suspended_.contains(statement.table) &&
-         std::ranges::none_of(statement.words, [&, &names = *names_](const std::string& word) {
+  return names_ && (statement.writes.empty() || !suspended_.contains(statement.writes.front().table)) &&
+         std::ranges::none_of(statement.names, [&, &names = *names_](const std::string& word) {
            const auto name = names.find(word);
            return name != names.end() && (name->second || statement.kind == SqlShape::Kind::write);
          });
@@ -68,8 +68,7 @@ void PlainStatements::refresh() {
     const auto answers =
         Session(pool_).run_all({{.text = "SET LOCAL enable_seqscan = on"}, {.text = names_with_effects}});
     auto& names = found.emplace();
-    for (std::size_t i = 0; i < answers[1].size(); ++i)
-      for (const auto& word : sql_words(answers[1].view(i, 0))) names[word] |= answers[1].truth(i, 1);
+    for (std::size_t i = 0; i < answers[1].size(); ++i) names[answers[1].text(i, 0)] |= answers[1].truth(i, 1);
   } catch (const Error&) {
     found.reset();  // a step's own transaction is right for every statement
   }

@@ -2,7 +2,7 @@
 
 #include "core/backoff.hpp"
 #include "core/redact.hpp"
-#include "core/sql_statement.hpp"
+#include "core/sql_shape.hpp"
 #include "core/time_text.hpp"
 #include "postgres/applied_versions.hpp"
 #include "postgres/batch_start.hpp"

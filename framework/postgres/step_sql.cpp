@@ -1,5 +1,6 @@
 #include "postgres/step_sql.hpp"
 
+#include "core/sql_tokens.hpp"
 #include "quadrille/step.hpp"
 
 #include <utility>
@@ -15,9 +16,8 @@ constexpr Statement keep_statement{"release a savepoint", "RELEASE quadrille_sta
 constexpr Statement check_only_read{"check that a query has only read", "SELECT txid_current_if_assigned() IS NULL"};
 
 bool has_modes(std::string_view begin) {
-  for (auto word = take_sql_word(begin); !word.empty(); word = take_sql_word(begin))
-    if (word == "ISOLATION" || word == "READ") return true;
-  return false;
+  const auto names = shape_of(begin).names;
+  return names.contains("isolation") || names.contains("read");
 }
 
 }  // namespace
@@ -72,7 +72,7 @@ Rows StepSql::run_recoverably(Command command) {
 void StepSql::control(SqlControl kind, std::string_view statement) {
   if (kind == SqlControl::unsupported || (kind == SqlControl::rollback && !has_begun_))
     throw Error(Disposition::park,
-                "a step cannot run this " + take_sql_word(statement) +
+                "a step cannot run this " + std::string(SqlTokens(statement, 1)[0].text) +
                     " statement, because Quadrille commits its transaction; throw an exception to undo the step, or "
                     "use a savepoint",
                 ReasonClass::technical);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/sql_statement.hpp"
+#include "core/sql_shape.hpp"
 #include "postgres/session.hpp"
 
 namespace quadrille::postgres {

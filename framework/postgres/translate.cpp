@@ -1,5 +1,8 @@
 #include "postgres/translate.hpp"
 
+#include "core/lower_case.hpp"
+#include "core/sql_shape.hpp"
+
 #include <regex>
 #include <string_view>
 
@@ -15,9 +18,9 @@ std::string privileges_on(const std::string& kind, std::string_view statement) {
   if (kind == "sequence") return "USAGE ON SEQUENCE ";
   if (kind == "function" || kind == "procedure") return "EXECUTE ON ROUTINE ";
   std::string privileges = "SELECT";
+  const auto names = shape_of(statement).names;
   for (const std::string verb : {"INSERT", "UPDATE", "DELETE", "TRUNCATE"})
-    if (std::regex_search(statement.begin(), statement.end(), std::regex("\\b" + verb + "\\b", std::regex::icase)))
-      privileges += ", " + verb;
+    if (names.contains(lower_case(verb))) privileges += ", " + verb;
   return privileges + " ON TABLE ";
 }
 

@@ -1,6 +1,6 @@
 #include "quadrille/testing/replayed.hpp"
 
-#include "core/sql_statement.hpp"
+#include "core/sql_shape.hpp"
 #include "runtime/steps/effect_step.hpp"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "replay/step_values.hpp"
 
-#include "core/sql_statement.hpp"
+#include "core/sql_shape.hpp"
 #include "core/utf8.hpp"
 
 #include <google/protobuf/text_format.h>

@@ -1,6 +1,6 @@
 #include "replay/rerun/effect_comparison.hpp"
 
-#include "core/sql_statement.hpp"
+#include "core/sql_shape.hpp"
 #include "replay/casefile/effect_text.hpp"
 
 #include <algorithm>

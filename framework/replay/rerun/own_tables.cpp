@@ -1,24 +1,8 @@
 #include "replay/rerun/own_tables.hpp"
 
-#include "core/sql_statement.hpp"
+#include "core/sql_shape.hpp"
 
 namespace quadrille::rerun {
-namespace {
-
-/// The words of a statement in capitals. Of a qualified name, only the last part is kept.
-std::vector<std::string> sql_names(std::string_view statement) {
-  std::vector<std::string> names;
-  while (!statement.empty()) {
-    auto word = take_sql_word(statement);
-    if (word.empty())
-      statement.remove_prefix(statement.empty() ? 0 : 1);
-    else if (word != "ONLY" && !statement.starts_with('.') && !statement.starts_with("\"."))
-      names.push_back(std::move(word));
-  }
-  return names;
-}
-
-}  // namespace
 
 bool OwnTables::contradicts(const control::v1::Effect& recorded) try {
   if (recorded.redacted_result() || !recorded.redacted_argument().empty()) return true;
@@ -83,13 +67,7 @@ void OwnTables::abandon() {
 
 void OwnTables::note_changed(const control::v1::Effect& effect) {
   if (effect.function() != "sql" || effect.argument().empty()) return;
-  const auto names = sql_names(effect.argument(0));
-  for (std::size_t i = 1; i < names.size(); ++i) {
-    const auto& verb = names[i - 1];
-    const auto before = i > 1 ? names[i - 2] : "";
-    if (verb == "INTO" || before == "DELETE" || (verb == "UPDATE" && before != "DO" && before != "FOR"))
-      changed_.insert(names[i]);
-  }
+  for (const auto& write : shape_of(effect.argument(0)).writes) changed_.insert(write.table);
 }
 
 void OwnTables::note_changed(const control::v1::StepRecord& record) {
@@ -97,8 +75,8 @@ void OwnTables::note_changed(const control::v1::StepRecord& record) {
 }
 
 bool OwnTables::names_changed_table(std::string_view statement) const {
-  return !changed_.empty() &&
-         std::ranges::any_of(sql_names(statement), [&](const std::string& name) { return changed_.contains(name); });
+  return !changed_.empty() && std::ranges::any_of(shape_of(statement).names,
+                                                  [&](const std::string& name) { return changed_.contains(name); });
 }
 
 }  // namespace quadrille::rerun

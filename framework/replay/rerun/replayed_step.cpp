@@ -1,6 +1,6 @@
 #include "replay/rerun/replayed_step.hpp"
 
-#include "core/sql_statement.hpp"
+#include "core/sql_shape.hpp"
 #include "core/utf8.hpp"
 #include "quadrille/error.hpp"
 

@@ -3,7 +3,7 @@
 #include "contract/identity.hpp"
 #include "core/key.hpp"
 #include "core/scope.hpp"
-#include "core/sql_statement.hpp"
+#include "core/sql_shape.hpp"
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
 #include "http/body.hpp"
@@ -50,7 +50,7 @@ bool has_effect(const RecordedRun& run) {
   return std::ranges::any_of(run.record.effect(),
                              [&](const control::v1::Effect& effect) {
                                return !run.already_recorded || effect.function() != "sql" ||
-                                      !only_reads(effect.argument(0));
+                                      !shape_of(effect.argument(0)).only_reads();
                              }) ||
          run.record.truncated();
 }

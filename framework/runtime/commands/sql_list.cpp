@@ -1,7 +1,7 @@
 #include "runtime/commands/sql_list.hpp"
 
 #include "contract/json_message.hpp"
-#include "core/lower_case.hpp"
+#include "core/sql_shape.hpp"
 #include "quadrille/sql.hpp"
 #include "runtime/commands/responses.hpp"
 
@@ -36,12 +36,6 @@ std::string column_for(const google::protobuf::FieldDescriptor& field) {
   return column;
 }
 
-bool has_order_by(const std::string& statement) {
-  auto letters = lower_case(statement);
-  std::erase_if(letters, [](unsigned char c) { return std::isspace(c) != 0; });
-  return letters.find("orderby") != std::string::npos;
-}
-
 }  // namespace
 
 /// PostgreSQL has refused the statement, and would refuse it again.
@@ -57,7 +51,7 @@ class SqlList::Rejected final : public std::runtime_error {
 SqlList::SqlList(const Edge::ListRoute& route, Store& store)
     : route_(route), store_(store), name_("list " + route.path) {
   if (route.query != nullptr) check_query_message(route.path, *route.query->GetDescriptor());
-  if (!has_order_by(route.statement))
+  if (!shape_of(route.statement).has_order_by)
     throw Error(Disposition::stop, name_ +
                                        ": the statement has no ORDER BY, so its pages could repeat and skip rows; "
                                        "order it by columns that identify a row");
@@ -68,8 +62,7 @@ std::string SqlList::page_statement(std::uint32_t limit, std::uint32_t offset) c
   std::string columns;
   for (int i = 0; i < row.field_count(); ++i)
     columns += (i == 0 ? "" : ", ") + column_for(*row.field(i)) + " AS \"" + std::string(row.field(i)->name()) + "\"";
-  const auto statement = route_.statement.substr(0, route_.statement.find_last_not_of("; \t\r\n") + 1);
-  // The line break ends a comment in the statement's last line.
+  const auto statement = route_.statement.substr(0, shape_of(route_.statement).end);
   return "SELECT CASE WHEN sum(octet_length(item)) OVER (ROWS UNBOUNDED PRECEDING) <= " +
          std::to_string(max_page_bytes) + " THEN item END FROM (SELECT to_json(fields.*)::text AS item FROM (SELECT " +
          columns + " FROM (" + statement + "\n) AS quadrille_list LIMIT " + std::to_string(limit) + " OFFSET " +

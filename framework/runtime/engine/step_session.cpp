@@ -6,15 +6,6 @@
 #include "quadrille/sql.hpp"
 
 namespace quadrille::runtime {
-namespace {
-
-/// A write that ends in RETURNING 1 only tells whether it has found its row, as take() does.
-bool only_confirms(const SqlShape& shape) {
-  const auto& words = shape.words;
-  return !shape.table.empty() && words.size() > 2 && words.back() == "1" && words[words.size() - 2] == "returning";
-}
-
-}  // namespace
 
 StepSession::StepSession(StepEnvironment& environment, const Job& job, Terms terms)
     : environment_(environment),
@@ -141,10 +132,13 @@ std::int64_t StepSession::change(ResourceUse resource) {
 std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const std::string> parameters) {
   const auto has_nul = [](const std::string& text) { return text.find('\0') != std::string::npos && text != sql_null; };
   auto shape = shape_of(statement);
-  DeferredStatement plain{
-      std::string(statement), {parameters.begin(), parameters.end()}, shape.table, shape.only_inserts};
+  const auto target = shape.writes.empty() ? SqlWrite() : shape.writes.front();
+  DeferredStatement plain{std::string(statement),
+                          {parameters.begin(), parameters.end()},
+                          target.table,
+                          target.kind == SqlWrite::Kind::inserts};
   // Code for the older base classes may act on a result at once. The limit ends a loop that waits for an empty one.
-  if (only_confirms(shape) && environment_.part.steps_obey_rules() &&
+  if (shape.only_confirms && environment_.part.steps_obey_rules() &&
       result_.deferred.changes.size() < environment_.tuning.max_assumed_rows) {
     shape.kind = SqlShape::Kind::write;
     plain.rows = {SqlRow{"1"}};
@@ -158,7 +152,7 @@ std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const
     }
   // What follows may write, so the queries that it relies on are repeated first.
   for (auto& query : std::exchange(queries_, {})) {
-    query.table = shape.table;
+    query.table = target.table;
     if (takes_turns()) result_.deferred.changes.emplace_back(std::move(query));
   }
   std::vector<SqlRow> rows;
@@ -174,7 +168,7 @@ std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const
 
 std::vector<SqlRow> StepSession::send(Transaction& transaction, std::string_view statement,
                                       std::span<const std::string> parameters) {
-  if (auto& turn = result_.own->turn; !turn && takes_turns() && shape_of(statement).reads_unlocked)
+  if (auto& turn = result_.own->turn; !turn && takes_turns() && shape_of(statement).kind == SqlShape::Kind::query)
     turn = environment_.sql_turns.take();
   return transaction.step_sql(statement, parameters);
 }

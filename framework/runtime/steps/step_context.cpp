@@ -1,6 +1,6 @@
 #include "runtime/steps/step_context.hpp"
 
-#include "core/sql_statement.hpp"
+#include "core/sql_shape.hpp"
 #include "core/utf8.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/steps/rounds.hpp"

@@ -1,5 +1,5 @@
 // The SQL of steps in their own transactions.
-#include "core/sql_statement.hpp"
+#include "core/sql_shape.hpp"
 #include "postgres/postgres_store.hpp"
 #include "support/patterns/make.hpp"
 #include "system/patterns/real_calls.hpp"

@@ -1,7 +1,7 @@
 #include "replay/cases/test_answers.hpp"
 
 #include "contract/cpp_names.hpp"
-#include "core/sql_statement.hpp"
+#include "core/sql_shape.hpp"
 
 #include <algorithm>
 #include <sstream>
