@@ -1,5 +1,7 @@
 #include "memory/memory_pending_messages.hpp"
 
+#include "ports/wait_name.hpp"
+
 #include <algorithm>
 
 namespace quadrille::memory {
@@ -52,8 +54,11 @@ bool MemoryPendingMessages::is_head(const std::string& consumer, const WaitingMe
                                     std::span<const std::string> reacts) const {
   const bool may_join_items = message.left_type.empty() && message.state != Waiting::behind;
   return std::ranges::none_of(*tables_.waiting, [&](const auto& row) {
-    return row.first.first == consumer && row.second.stream == message.stream && row.second.version < message.version &&
-           !is_hidden(row.second, reacts) && (row.second.item.empty() || !may_join_items);
+    const auto& other = row.second;
+    if (row.first.first != consumer || other.stream != message.stream || other.version >= message.version) return false;
+    if (!wait_name::is_one(other.item)) return !is_hidden(other, reacts) && (other.item.empty() || !may_join_items);
+    if (message.item.starts_with(wait_name::follows)) return wait_name::conflicts(message.item, other.item);
+    return message.item.empty() && !message.left_type.empty();
   });
 }
 
@@ -72,7 +77,8 @@ std::vector<WaitingMessage> MemoryPendingMessages::take_due(std::string_view con
     if (std::ranges::count(skipped.steps, message.step) > 0 ||
         std::ranges::count(skipped.message_ids, message.message_id) > 0)
       continue;
-    if (message.item.empty() && (is_hidden(message, reacts) || !is_head(name, message, reacts))) continue;
+    const bool keeps_order = message.item.empty() || message.item.starts_with(wait_name::follows);
+    if (keeps_order && (is_hidden(message, reacts) || !is_head(name, message, reacts))) continue;
     const bool is_left = !message.left_type.empty() && message.item.empty() && message.attempts == 0;
     if (is_left || message.due_at <= now || (message.state == Waiting::gap && is_next(name, message)))
       due.push_back(message);

@@ -1,4 +1,5 @@
 // Implements pending_messages.hpp on the table quadrille.waiting.
+#include "ports/wait_name.hpp"
 #include "postgres/array_text.hpp"
 #include "postgres/batch_start.hpp"
 #include "postgres/pending_messages.hpp"
@@ -35,7 +36,7 @@ constexpr Statement put{
     "SELECT $1, g.message_id, g.category, g.key, g.version, g.state, g.reason, g.attempts, to_timestamp(g.due / "
     "1000000.0), g.subject, g.headers, g.payload, g.reason_class, g.step, g.stuck, to_timestamp(g.failed / 1000000.0), "
     "g.sequence, g.left_type, g.left_category, g.left_key, g.left_version, g.item, "
-    "CASE g.item WHEN '' THEN now() ELSE 'infinity' END "
+    "CASE WHEN g.item = '' AND (g.left_type = '' OR g.key = '') THEN now() ELSE 'infinity' END "
     "FROM unnest($2::text[], $3::text[], $4::text[], $5::bigint[], $6::smallint[], $7::text[], $8::integer[], "
     "$9::bigint[], $10::bytea[], $11::bytea[], $12::bytea[], $13::smallint[], $14::text[], $15::boolean[], "
     "$16::bigint[], $17::bigint[], $18::text[], $19::text[], $20::text[], $21::bigint[], $22::text[]) "
@@ -59,14 +60,24 @@ constexpr Statement wake_after_item{"unblock the message after a fan-out item",
   "w.left_version, w.item "
 #define WAITING_COLUMNS COLUMNS_WITH("w.payload")
 
+// The wait_name of a message that follows others is in the column `key`, and its `item` is empty. An earlier release
+// would run an item at once, but runs this row after all that its stream has passed before it.
+#define L_NAME "(l.item || l.key)"
+#define L_IS_WAIT "left(" L_NAME ", 6) IN ('waits ', 'after ') "
+#define CONFLICTS_WITH_L                                                     \
+  "(w.key = '' OR NOT " L_IS_WAIT "OR substr(w.key, 7, 64) = substr(" L_NAME \
+  ", 7, 64) OR substr(w.key, 72) = '*' OR "                                  \
+  "substr(" L_NAME ", 72) IN ('*', substr(w.key, 72))) "
+
 // Nothing before it waits: neither in its stream, nor of what was left to versions like this one, which reacts to $4.
 // Pending items count only for a message in the state `behind`, because any other may be able to join them.
+// Rows with a wait_name never count, because each later message either passes or follows them.
 #define IS_HEAD \
   "NOT EXISTS (SELECT FROM quadrille.waiting o WHERE " MINE("o") "AND o.category = w.category " \
   "AND o.key = w.key AND o.version < w.version OFFSET 0) " \
   "AND NOT EXISTS (SELECT FROM quadrille.waiting l WHERE " LEFT_TO_THIS_VERSION \
   "AND l.left_category = w.category AND l.left_key = w.key AND l.left_version < w.version " \
-  "AND (l.item = '' OR w.state = 3) OFFSET 0) "
+  "AND (l.item = '' OR w.state = 3) AND NOT " L_IS_WAIT "OFFSET 0) "
 
 #define IS_WANTED "w.step <> ALL ($5::text[]) AND w.message_id NOT IN (SELECT unnest($6::text[])) "
 
@@ -107,10 +118,10 @@ constexpr Statement take_left{
     FIRST_OF "SELECT " WAITING_COLUMNS
     "FROM quadrille.waiting w WHERE " MINE("w") "AND w.left_type <> '' AND w.item = '' AND "
     "w.left_type = ANY ($4::text[]) AND "
-    "(w.state = 4) IS FALSE AND (w.attempts = 0 OR w.due_at <= to_timestamp($2::bigint / 1000000.0)) AND " IS_WANTED
+    "(w.state = 4) IS FALSE AND ((w.attempts = 0 AND w.key = '') OR w.due_at <= to_timestamp($2::bigint / 1000000.0)) AND " IS_WANTED
     "AND NOT EXISTS (SELECT FROM quadrille.waiting l WHERE " LEFT_TO_THIS_VERSION
     "AND l.left_category = w.left_category AND l.left_key = w.left_key AND "
-    "l.left_version < w.left_version OFFSET 0) LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED" UP_TO_2_MB};
+    "l.left_version < w.left_version AND " CONFLICTS_WITH_L "OFFSET 0) LIMIT $3::bigint FOR UPDATE OF w SKIP LOCKED" UP_TO_2_MB};
 
 // A gap is over when the version before it was applied.
 constexpr Statement take_gaps{"take pending messages whose gap has closed",
@@ -147,7 +158,7 @@ constexpr Statement find_oldest{"find the head of a stream", "SELECT min(version
 
 constexpr Statement find_items{
     "find the fan-out items kept for a newer version",
-    "SELECT l.item FROM quadrille.waiting l WHERE " MINE("l") "AND (l.left_type <> '') IS TRUE AND "
+    "SELECT " L_NAME " FROM quadrille.waiting l WHERE " MINE("l") "AND (l.left_type <> '') IS TRUE AND "
     "l.left_category = $2 AND l.left_key = $3",
     Statement::Effect::reads};
 
@@ -204,6 +215,7 @@ WaitingMessage to_waiting(const Rows& rows, std::size_t row) {
   message.left_type = rows.text(row, 16);
   message.item = rows.text(row, 20);
   if (!message.left_type.empty()) {
+    message.item += message.stream.key;
     message.stream = {rows.text(row, 17), rows.text(row, 18)};
     message.version = rows.count(row, 19);
   }
@@ -240,7 +252,9 @@ void PostgresPendingMessages::put_waiting(std::string_view consumer, std::span<c
     columns[0].add(message.message_id);
     // Its place is in one of two triples of columns; the other one is empty.
     const bool left = !message.left_type.empty();
-    add_place(std::span(columns).subspan<1, 3>(), left ? nowhere : Place{message.stream, message.version});
+    const bool follows = message.item.starts_with(wait_name::follows);
+    add_place(std::span(columns).subspan<1, 3>(),
+              left ? Place{{"", follows ? message.item : ""}} : Place{message.stream, message.version});
     add_place(std::span(columns).subspan<17, 3>(), left ? Place{message.stream, message.version} : nowhere);
     columns[4].add(static_cast<std::int64_t>(message.state));
     columns[5].add(message.reason);
@@ -255,7 +269,7 @@ void PostgresPendingMessages::put_waiting(std::string_view consumer, std::span<c
     columns[14].add(message.first_failed_at.time_since_epoch().count());
     columns[15].add(static_cast<std::int64_t>(message.sequence));
     columns[16].add(message.left_type);
-    columns[20].add(message.item);
+    columns[20].add(follows ? "" : message.item);
   }
   ParameterList parameters{std::string(consumer)};
   append_to(parameters, columns);

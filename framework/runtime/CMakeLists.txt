@@ -40,6 +40,7 @@ quadrille_library(runtime
     inbox/beginning.cpp
     inbox/dispatcher.cpp
     inbox/message_jobs.cpp
+    inbox/pending_job.cpp
     inbox/external_event.cpp
     inbox/importer.cpp
     inbox/left_to_newer.cpp

@@ -1,5 +1,6 @@
 #include "runtime/fencing/gate.hpp"
 
+#include "ports/wait_name.hpp"
 #include "runtime/common/item_name.hpp"
 
 #include <algorithm>
@@ -7,22 +8,46 @@
 #include <utility>
 
 namespace quadrille::runtime {
+namespace {
+
+bool conflicts(std::span<const std::string> names, const std::string& other) {
+  return std::ranges::any_of(names, [&](const std::string& name) { return wait_name::conflicts(name, other); });
+}
+
+}  // namespace
 
 Gate::Gate(Transaction& transaction, std::string consumer, std::map<StreamName, std::uint64_t> applied,
            std::map<StreamName, std::uint64_t> waiting)
     : transaction_(transaction),
       consumer_(std::move(consumer)),
       applied_(std::move(applied)),
-      waiting_(std::move(waiting)) {}
+      waiting_(std::move(waiting)) {
+  for (const auto& [stream, oldest] : waiting_)
+    if (oldest <= applied_version(stream) &&
+        std::ranges::any_of(items_[stream] = transaction_.pending().passed_items(consumer_, stream), wait_name::is_one))
+      with_waits_.insert(stream);
+  for (const auto& stream : with_waits_) {
+    waiting_.erase(stream);
+    if (const auto oldest = transaction_.pending().oldest_waiting(consumer_, stream)) hold_back(stream, *oldest);
+  }
+}
 
-Gate::Verdict Gate::judge(const StreamName& stream, std::uint64_t version) const {
+std::uint64_t Gate::applied_version(const StreamName& stream) const {
+  const auto applied = applied_.find(stream);
+  return applied == applied_.end() ? 0 : applied->second;
+}
+
+Gate::Verdict Gate::judge(const StreamName& stream, std::uint64_t version, std::span<const std::string> names) const {
   const auto& versions = assumed_.contains(stream) ? assumed_ : applied_;
   const auto applied = versions.find(stream);
   const std::uint64_t newest = applied == versions.end() ? 0 : applied->second;
   if (version <= newest) return Verdict::old;
   if (const auto oldest = waiting_.find(stream); oldest != waiting_.end() && oldest->second <= version)
     return Verdict::behind;
-  return version == newest + 1 ? Verdict::next : Verdict::gap;
+  if (version != newest + 1) return Verdict::gap;
+  const auto is_in_the_way = [&](const std::string& other) { return conflicts(names, other); };
+  return with_waits_.contains(stream) && std::ranges::any_of(items_.at(stream), is_in_the_way) ? Verdict::behind
+                                                                                               : Verdict::next;
 }
 
 void Gate::pass(const StreamName& stream, std::uint64_t version) {
@@ -40,20 +65,28 @@ void Gate::release(const StreamName& stream, std::uint64_t version) {
     waiting_.erase(oldest);
 }
 
-bool Gate::pass_item(const StreamName& stream, std::uint64_t version, const std::string& item) {
-  const auto applied = applied_.find(stream);
-  if (version != (applied == applied_.end() ? 0 : applied->second) + 1) return false;
-  if (judge(stream, version) == Verdict::behind) {
-    if (!items_.contains(stream)) items_[stream] = transaction_.pending().passed_items(consumer_, stream);
-    const auto& others = items_.at(stream);
-    const auto name = ItemName::of(item);
-    if (others.empty() ||
-        !std::ranges::all_of(others, [&](const std::string& other) { return name.may_overtake(ItemName::of(other)); }))
-      return false;
+bool Gate::pass_item(const StreamName& stream, std::uint64_t version, const std::string& item,
+                     std::span<const std::string> names) {
+  if (version != applied_version(stream) + 1) return false;
+  if (judge(stream, version, names) == Verdict::behind) {
+    const auto& others = items_[stream];
+    const auto may_overtake = [&, name = ItemName::of(item)](const std::string& other) {
+      return name.may_overtake(ItemName::of(other)) || !conflicts(names, other);
+    };
+    if (others.empty() || !std::ranges::all_of(others, may_overtake)) return false;
   }
   items_[stream].insert(item);
   pass(stream, version);
-  hold_back(stream, version);
+  if (!with_waits_.contains(stream)) hold_back(stream, version);
+  return true;
+}
+
+bool Gate::pass_wait(const StreamName& stream, std::uint64_t version, const std::string& name) {
+  if (version != applied_version(stream) + 1 || (name.starts_with(wait_name::follows) && !with_waits_.contains(stream)))
+    return false;
+  with_waits_.insert(stream);
+  items_[stream].insert(name);
+  pass(stream, version);
   return true;
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 
 namespace quadrille::runtime {
@@ -23,7 +24,9 @@ class Gate {
   Gate(Transaction& transaction, std::string consumer, std::map<StreamName, std::uint64_t> applied,
        std::map<StreamName, std::uint64_t> waiting);
 
-  [[nodiscard]] Verdict judge(const StreamName& stream, std::uint64_t version) const;
+  /// `names`: a wait_name for each aggregate of the message. It may pass the waiting messages that conflict with none.
+  [[nodiscard]] Verdict judge(const StreamName& stream, std::uint64_t version,
+                              std::span<const std::string> names) const;
   void pass(const StreamName& stream, std::uint64_t version);
   /// Judges later versions as if this one had passed, but stores nothing.
   void assume_passed(const StreamName& stream, std::uint64_t version) { assumed_[stream] = version; }
@@ -34,18 +37,25 @@ class Gate {
   void release(const StreamName& stream, std::uint64_t version);
   /// Lets the stream pass an item (WaitingMessage::item) that becomes pending, and holds back what follows. False if a
   /// message has to go first that is not another item of the same fan-out with another key.
-  [[nodiscard]] bool pass_item(const StreamName& stream, std::uint64_t version, const std::string& item);
+  [[nodiscard]] bool pass_item(const StreamName& stream, std::uint64_t version, const std::string& item,
+                               std::span<const std::string> names);
+  /// Lets the stream pass a message that becomes pending under a wait_name. False if it is not its turn, or if it
+  /// would follow messages of which none waits for a call.
+  [[nodiscard]] bool pass_wait(const StreamName& stream, std::uint64_t version, const std::string& name);
   /// Writes the positions that have moved.
   void store();
 
  private:
+  [[nodiscard]] std::uint64_t applied_version(const StreamName& stream) const;
+
   Transaction& transaction_;
   std::string consumer_;
   std::map<StreamName, std::uint64_t> applied_;
   std::map<StreamName, std::uint64_t> waiting_;  ///< the lowest version of each
   std::map<StreamName, std::uint64_t> assumed_;
   std::map<StreamName, std::uint64_t> moved_;
-  std::map<StreamName, std::set<std::string>> items_;  ///< that are pending; read at the first need
+  std::map<StreamName, std::set<std::string>> items_;  ///< that are pending
+  std::set<StreamName> with_waits_;  ///< their passed messages are judged by `items_` and not by `waiting_`
 };
 
 }  // namespace quadrille::runtime

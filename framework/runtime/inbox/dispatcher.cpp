@@ -46,7 +46,10 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
   if (engine.settings().drive == Drive::steps) return;
   waiting_room_.polled().start([this, failures = 0U]() mutable {
     bool found = false;
-    const auto pause = guarded(failures, [&] { found = !standby_ && waiting_room_.poll(); });
+    const auto pause = guarded(failures, [&] {
+      defer(waiting_room_.withdraw_waiting_for_calls());
+      found = !standby_ && waiting_room_.poll();
+    });
     extend_ack_deadlines();  // the other loop may be waiting for the database
     return pause && !found ? std::max(*pause, poll_) : pause;
   });
@@ -256,11 +259,14 @@ void Dispatcher::defer_held_up(bool has_room) {
   }
   std::erase_if(crowded, [&](const auto& consumer) { return has_room && consumer.second < half_window; });
   if (crowded.empty()) return;
-  auto jobs = engine_.withdraw_held_up([&](const Job& job) {
+  defer(engine_.withdraw_held_up([&](const Job& job) {
     if (&job.source != this || job.state.blocked_by == job.about.id) return false;  // another instance runs it
     const auto& delivery = static_cast<const DeliveryJob&>(job);
     return delivery.version() > 0 && crowded.contains(delivery.consumer());
-  });
+  }));
+}
+
+void Dispatcher::defer(std::vector<JobPtr> jobs) {
   if (jobs.empty()) return;
   try {
     constexpr std::size_t max_bytes = 2U << 20U;

@@ -63,6 +63,8 @@ class Dispatcher final : public JobSource {
   /// Moves deliveries that are held up to the pending messages before they fill the broker's window or, unless it
   /// `has_room`, the engine.
   void defer_held_up(bool has_room);
+  /// Stores deliveries that were withdrawn from the engine as pending, and answers the broker.
+  void defer(std::vector<JobPtr> jobs);
   void store_as_pending(std::span<const JobPtr> jobs);
   void extend_ack_deadlines();
 

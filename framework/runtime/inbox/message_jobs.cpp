@@ -4,11 +4,10 @@
 #include "core/sha256.hpp"
 #include "core/trace_context.hpp"
 #include "core/utf8.hpp"
+#include "ports/wait_name.hpp"
 #include "runtime/common/item_name.hpp"
 #include "runtime/inbox/left_to_newer.hpp"
-#include "runtime/inbox/superseded.hpp"
 #include "runtime/inbox/upcast_guard.hpp"
-#include "runtime/steps/edited_retry.hpp"
 
 namespace quadrille::runtime {
 namespace {
@@ -31,12 +30,12 @@ Job::Description with_event(Job::Description about, Engine& engine, const Messag
   const CrashSite site(engine.context().part, about);
   auto targets = content.crash ? EventHandler::Targets{} : engine.handler().targets(*event);
   // All instances lock the stored key of an item, even if their versions of the step name different aggregates.
-  about.key = about.item.empty() ? event->stream.key : ItemName::of(about.item).key;
+  about.key = about.item.empty() || content.wait ? event->stream.key : ItemName::of(about.item).key;
   about.item = std::move(targets.item);
   about.steps = std::move(targets.steps);
   // Only a delivery has a lease. A pending message holds up the rest of its stream, so it runs at once.
   about.may_wait = !about.lease.empty() && !engine.handler().may_start_something(*event);
-  about.aggregates = std::move(targets.keys);
+  if (!content.wait) about.aggregates = std::move(targets.keys);
   about.command_key = std::move(targets.command_key);
   about.log = {.saga = event->saga_id, .event = event->id, .type = event->type, .trace = trace_id(event->traceparent)};
   return about;
@@ -44,7 +43,8 @@ Job::Description with_event(Job::Description about, Engine& engine, const Messag
 
 }  // namespace
 
-MessageJob::Content MessageJob::read(Engine& engine, const Message& message, bool is_suspect) {
+MessageJob::Content MessageJob::read(Engine& engine, const Message& message, bool is_suspect,
+                                     std::optional<Failure> wait) {
   Event event;
   try {
     event = to_event(message);
@@ -53,7 +53,7 @@ MessageJob::Content MessageJob::read(Engine& engine, const Message& message, boo
     return {std::nullopt, error.what()};
   }
   auto crash = is_suspect ? try_upcasters(engine, event) : std::nullopt;
-  return {std::move(event), {}, std::move(crash)};
+  return {std::move(event), {}, std::move(crash), std::move(wait)};
 }
 
 MessageJob::MessageJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, Description description,
@@ -62,7 +62,10 @@ MessageJob::MessageJob(JobSource& its_source, Engine& engine, const RetryPolicy&
       engine_(engine),
       retry_(retry),
       content_(std::move(content)) {
-  state.failure = content_.crash;
+  state.failure = content_.crash ? content_.crash : content_.wait;
+  const auto keys = content_.wait && !content_.crash ? engine.handler().targets(event()).keys : about.aggregates;
+  if (keys.size() == 1) sole_key_ = *keys.begin();
+  for (const auto& key : keys) wait_names_.push_back(wait_name::of(wait_name::waits, about.log.saga, key));
 }
 
 const Event& MessageJob::event() const {
@@ -135,12 +138,32 @@ void MessageJob::record_command(JobRows& rows) const {
 }
 
 bool MessageJob::make_item(JobRows& rows, WaitingMessage& message) const {
-  if (!may_be_set_aside() || !rows.gate.pass_item(message.stream, message.version, about.item)) return false;
+  const auto& stream = message.stream;
+  if (may_be_set_aside() && rows.gate.pass_item(stream, message.version, about.item, wait_names_)) {
+    message.item = about.item;
+    message.reason = "is an item of a fan-out, and waits for its turn";
+  } else {
+    if (wait_names_.empty() || rows.gate.judge(stream, message.version, wait_names_) != Gate::Verdict::behind)
+      return false;
+    auto name = wait_name::of(wait_name::follows, about.log.saga, sole_key_.empty() ? wait_name::any_key : sole_key_);
+    if (!rows.gate.pass_wait(stream, message.version, name)) return false;
+    message.item = std::move(name);
+    message.reason = "an older message of its saga or aggregate in stream " + stream.text() + " waits";
+  }
   message.left_type = event().type;
-  message.item = about.item;
   message.state = Waiting::behind;
-  message.reason = "is an item of a fan-out, and waits for its turn";
   message.due_at = rows.now;
+  return true;
+}
+
+bool MessageJob::make_failed_item(JobRows& rows, WaitingMessage& message, const Failure& failure) const {
+  // The attempt of a job with an open call stays under the key of its stream.
+  if (failure.kind != Failure::Kind::waiting || failure.is_postponed() || !may_wait_aside() || has_open_call())
+    return make_item(rows, message);
+  const auto& name = wait_names_.front();
+  if (message.item.empty() && !rows.gate.pass_wait(message.stream, message.version, name)) return false;
+  message.left_type = event().type;
+  message.item = name;
   return true;
 }
 
@@ -171,11 +194,11 @@ void DeliveryJob::request(RowRequest& rows) {
 
 bool DeliveryJob::admit(JobRows& rows) {
   check_command(rows);
-  replaces_copy_ = state.has_attempt && rows.gate.judge(stream(), version()) == Gate::Verdict::behind &&
+  replaces_copy_ = state.has_attempt && judge(rows) == Gate::Verdict::behind &&
                    rows.transaction.pending().find_waiting(rows.speaker.participant, about.id);
   if (replaces_copy_) rows.gate.release(stream(), version());
-  return (stage == Stage::loading || is_claimed(rows)) && content_.event &&
-         rows.gate.judge(event().stream, event().version) == Gate::Verdict::next && !engine_.handler().leaves(event());
+  return (stage == Stage::loading || is_claimed(rows)) && content_.event && judge(rows) == Gate::Verdict::next &&
+         !engine_.handler().leaves(event());
 }
 
 void DeliveryJob::decide(UnitOfWork& unit) const {
@@ -208,11 +231,10 @@ void DeliveryJob::record(JobRows& rows, bool admitted) {
   if (!content_.event)
     return record_failure(rows, as_pending(rows.now),
                           {Failure::Kind::permanent, to_text(content_.unreadable), ReasonClass::contract});
-  if (const auto verdict = rows.gate.judge(event().stream, event().version); verdict != Gate::Verdict::next)
-    return record_out_of_turn(rows, verdict, true);
+  if (const auto verdict = judge(rows); verdict != Gate::Verdict::next) return record_out_of_turn(rows, verdict, true);
   if (const auto& failure = state.failure; admitted && failure) {
     auto message = as_pending(rows.now);
-    if (!make_item(rows, message)) rows.gate.hold_back(message.stream, message.version);
+    if (!make_failed_item(rows, message, *failure)) rows.gate.hold_back(message.stream, message.version);
     return record_failure(rows, std::move(message), *failure);
   }
   if (admitted)
@@ -224,14 +246,14 @@ void DeliveryJob::record(JobRows& rows, bool admitted) {
 
 void DeliveryJob::set_aside(JobRows& rows) {
   replaces_copy_ = false;
-  if (!is_claimed(rows) || rows.gate.judge(stream(), version()) != Gate::Verdict::next) return record(rows, false);
+  if (!is_claimed(rows) || judge(rows) != Gate::Verdict::next) return record(rows, false);
   // An item that is next in its stream always passes.
   static_cast<void>(make_item(rows, rows.new_pending.emplace_back(as_pending(rows.now))));
 }
 
 void DeliveryJob::defer(JobRows& rows) {
   replaces_copy_ = false;
-  const auto verdict = rows.gate.judge(stream(), version());
+  const auto verdict = judge(rows);
   if (!is_claimed(rows)) return record(rows, false);
   if (verdict == Gate::Verdict::old || verdict == Gate::Verdict::behind)
     return record_out_of_turn(rows, verdict, false);
@@ -268,108 +290,6 @@ void DeliveryJob::record_out_of_turn(JobRows& rows, Gate::Verdict verdict, bool 
   message.reason = "version " + std::to_string(message.version) + " of stream " + message.stream.text() +
                    " arrived before an earlier version";
   message.due_at += retry_.gap_wait;
-}
-
-PendingJob::PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, WaitingMessage message,
-                       bool despite_gap, bool is_suspect)
-    : MessageJob(its_source, engine, retry,
-                 {.id = message.message_id,
-                  .bytes = 2 * message.message.payload.size(),
-                  .isolate = is_suspect,
-                  .item = message.item},
-                 read(engine, message.message, is_suspect)),
-      message_(std::move(message)),
-      despite_gap_(despite_gap) {
-  state.calls.edited = message_.message.headers.contains(edited_header);
-}
-
-void PendingJob::request(RowRequest& rows) {
-  if (is_ordered(message_)) rows.streams.insert(message_.stream);
-  request_command(rows);
-}
-
-bool PendingJob::is_unchanged(JobRows& rows) const {
-  const auto row = rows.transaction.pending().find_waiting(rows.speaker.participant, about.id);
-  // A wait moves the due time without counting an attempt.
-  if (row && row->state == Waiting::retry && row->due_at > std::max(message_.due_at, rows.now)) return false;
-  return row && row->state != Waiting::parked && row->attempts == message_.attempts && row->stuck == message_.stuck &&
-         row->left_type == message_.left_type && row->item == message_.item && row->message == message_.message;
-}
-
-void PendingJob::set_aside(JobRows& rows) {
-  if (admit(rows)) finding_ = Finding::behind;  // an item that is next in its stream always passes
-  record(rows, false);
-}
-
-bool PendingJob::admit(JobRows& rows) {
-  finding_ = Finding::changed;
-  check_command(rows);
-  if (!is_unchanged(rows)) return false;
-  if (is_ordered(message_)) {
-    rows.gate.release(message_.stream, message_.version);
-    const auto verdict = rows.gate.judge(message_.stream, message_.version);
-    if (verdict == Gate::Verdict::old) finding_ = Finding::stale;
-    if (verdict == Gate::Verdict::behind) finding_ = Finding::behind;
-    if (verdict != (despite_gap_ ? Gate::Verdict::gap : Gate::Verdict::next)) return false;
-    if (despite_gap_ &&
-        rows.transaction.pending().oldest_waiting(rows.speaker.participant, message_.stream) != message_.version)
-      return false;
-  }
-  finding_ =
-      !state.failure && content_.event && engine_.handler().leaves(event()) ? Finding::for_newer_version : Finding::due;
-  if (finding_ == Finding::due && needs_run() && !about.command_key.empty() &&
-      !superseding_command(engine_.context().part, rows.transaction, message_, rows.now).empty())
-    skips_command_ = true;
-  return finding_ == Finding::due;
-}
-
-void PendingJob::assume_done(JobRows& rows) const {
-  if (is_ordered(message_)) rows.gate.assume_passed(message_.stream, message_.version);
-}
-
-void PendingJob::decide(UnitOfWork& unit) const {
-  const auto& part = engine_.context().part;
-  if (!is_ordered(message_) && !part.knows(event().type))
-    static_cast<void>(part.parse(event().type, event().payload));  // throws the reason
-  if (!skips_command_) engine_.handler().handle(event(), unit, message_.attempts + 1);
-}
-
-void PendingJob::join_items_or_wait(JobRows& rows) const {
-  auto message = message_;
-  if (make_item(rows, message)) {
-    rows.transaction.pending().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
-  } else {
-    if (message.state == Waiting::behind) return;
-    message.state = Waiting::behind;
-    message.due_at = rows.now;
-  }
-  rows.new_pending.push_back(std::move(message));
-}
-
-void PendingJob::record(JobRows& rows, bool admitted) {
-  if (finding_ == Finding::changed) return;
-  if (finding_ == Finding::behind) return join_items_or_wait(rows);
-  if (admitted && state.failure) {
-    auto message = message_;
-    if (make_item(rows, message))  // a row keeps its place in the stream
-      rows.transaction.pending().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
-    else if (is_ordered(message))
-      rows.gate.hold_back(message.stream, message.version);
-    return record_failure(rows, std::move(message), *state.failure);
-  }
-  if (admitted) record_command(rows);
-  rows.transaction.pending().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
-  if (finding_ == Finding::stale)
-    ++rows.tally.stale;
-  else if (is_ordered(message_))
-    rows.gate.pass(message_.stream, message_.version);
-  if (finding_ == Finding::for_newer_version) {
-    rows.new_pending.push_back(left_to_newer(message_, event().type, rows.now));
-  } else if (message_.stuck) {
-    say_resumed(rows.transaction, rows.speaker, message_, v1::StepResumed::HANDLED, "", rows.now);
-    ++rows.tally.resumed;
-    engine_.context().log.info("no longer stuck", about.log);
-  }
 }
 
 }  // namespace quadrille::runtime

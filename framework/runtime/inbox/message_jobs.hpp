@@ -14,13 +14,20 @@ class MessageJob : public Job {
     std::optional<Event> event;
     std::string unreadable;                       ///< why there is no event
     std::optional<Failure> crash = std::nullopt;  ///< its upcasters must not run
+    /// A call on its aggregate is running. The job only records this wait, so it needs no key but its stream's.
+    std::optional<Failure> wait = std::nullopt;
   };
   /// `is_suspect`: the message may have ended a process. Throws what the store throws.
-  [[nodiscard]] static Content read(Engine& engine, const Message& message, bool is_suspect);
+  [[nodiscard]] static Content read(Engine& engine, const Message& message, bool is_suspect,
+                                    std::optional<Failure> wait = std::nullopt);
   [[nodiscard]] std::string shown(std::string error) const override;
   [[nodiscard]] Cause cause() const override {
     if (!content_.event) return {};
     return {.id = event().id, .traceparent = event().traceparent, .subject = event().subject};
+  }
+  /// Its only aggregate is not the key of its stream, so other messages of the stream may not need it.
+  [[nodiscard]] virtual bool may_wait_aside() const {
+    return content_.event && content_.event->stream.key != sole_key_ && !sole_key_.empty() && about.command_key.empty();
   }
 
  protected:
@@ -40,10 +47,14 @@ class MessageJob : public Job {
   }
   /// Makes the message a pending item and lets its stream pass it. False, and no change, if it has to stay in line.
   [[nodiscard]] bool make_item(JobRows& rows, WaitingMessage& message) const;
+  /// The same for a message that has failed. One that waits for a call lets the messages of other sagas pass.
+  [[nodiscard]] bool make_failed_item(JobRows& rows, WaitingMessage& message, const Failure& failure) const;
 
   Engine& engine_;
   const RetryPolicy& retry_;
   const Content content_;
+  std::string sole_key_;                     ///< of its aggregate; empty unless it has exactly one
+  std::vector<std::string> wait_names_;      ///< see Gate::judge()
   std::atomic<bool> skips_command_ = false;  ///< it has succeeded before, or is superseded
 };
 
@@ -73,6 +84,9 @@ class DeliveryJob final : public MessageJob {
 
  private:
   [[nodiscard]] bool is_claimed(const JobRows& rows) const { return replaces_copy_ || rows.claimed[claim_]; }
+  [[nodiscard]] Gate::Verdict judge(const JobRows& rows) const {
+    return rows.gate.judge(stream(), version(), wait_names_);
+  }
   [[nodiscard]] WaitingMessage as_pending(TimePoint now);
   /// `may_advance`: the transaction has the key and the lease, and stores the gate.
   void record_out_of_turn(JobRows& rows, Gate::Verdict verdict, bool may_advance);
@@ -89,8 +103,9 @@ class PendingJob final : public MessageJob {
  public:
   /// `despite_gap`: the wait for older versions is over. The stream begins here, or the job carries a failure.
   /// `is_suspect`: the message may have failed or ended a process before, so it runs under an attempt.
+  /// `wait`: see Content.
   PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, WaitingMessage message, bool despite_gap,
-             bool is_suspect);
+             bool is_suspect, std::optional<Failure> wait = std::nullopt);
 
   void request(RowRequest& rows) override;
   [[nodiscard]] bool admit(JobRows& rows) override;
@@ -101,6 +116,7 @@ class PendingJob final : public MessageJob {
     return is_unstarted_item() && is_ordered(message_) && !despite_gap_ && message_.attempts == 0 && !message_.stuck;
   }
   void set_aside(JobRows& rows) override;
+  [[nodiscard]] bool may_wait_aside() const override;
   [[nodiscard]] bool is_retried_by_operator() const override { return message_.stuck && message_.attempts == 0; }
   [[nodiscard]] std::string polled_step() const override { return message_.step; }
 

@@ -1,5 +1,6 @@
 #include "runtime/inbox/waiting_room.hpp"
 
+#include "core/key.hpp"
 #include "core/subject.hpp"
 #include "runtime/inbox/external_event.hpp"
 #include "runtime/inbox/importer.hpp"
@@ -41,6 +42,35 @@ bool WaitingRoom::poll() {
   return true;
 }
 
+std::vector<JobPtr> WaitingRoom::withdraw_waiting_for_calls() {
+  const auto& context = engine_.context();
+  if (context.clock.steady() < next_look_) return {};
+  next_look_ = context.clock.steady() + std::chrono::seconds(1);
+  const auto before = std::exchange(queued_, {});
+  std::vector<Job::Description> held;
+  std::vector<std::string> keys;
+  static_cast<void>(engine_.withdraw_held_up([&](const Job& job) {  // only looks
+    const auto* message = dynamic_cast<const MessageJob*>(&job);
+    if (message == nullptr || !message->may_wait_aside()) return false;
+    queued_.insert(job.about.id);
+    if (before.contains(job.about.id)) keys.push_back(index_key(*held.emplace_back(job.about).aggregates.begin()));
+    return false;
+  }));
+  waits_.clear();
+  if (held.empty()) return {};
+  const auto calls = context.store.begin()->calls().of_jobs(keys, {});
+  const auto now = context.clock.now();
+  for (const auto& job : held)
+    if (const auto* call = call_in_the_way(context.part, calls, job.id, job.log.saga, job.aggregates, job.steps, now);
+        call != nullptr && std::ranges::count(calls, job.id, &CallRecord::job) == 0)
+      waits_[job.id] = to_failure(AwaitsCall(*call, now), *job.steps.begin());
+  auto jobs = engine_.withdraw_held_up([this](const Job& job) { return waits_.contains(job.about.id); });
+  const auto own = std::ranges::stable_partition(jobs, [this](const JobPtr& job) { return &job->source != this; });
+  finished(own);
+  jobs.erase(own.begin(), own.end());
+  return jobs;
+}
+
 std::vector<WaitingMessage> WaitingRoom::take_due(const std::map<std::string, std::string>& running) {
   const auto& context = engine_.context();
   std::map<std::string, std::size_t> counts;
@@ -76,7 +106,9 @@ JobPtr WaitingRoom::job_for(WaitingMessage message) {
   // A message that was stored before this process started may have crashed its predecessor.
   const bool is_suspect = message.attempts > 0 || message.stuck || message.first_failed_at <= started_at_ ||
                           (!PendingJob::is_ordered(message) && message.item.empty());
-  return std::make_shared<PendingJob>(*this, engine_, retry_, std::move(message), false, is_suspect);
+  std::optional<Failure> wait;
+  if (auto found = waits_.extract(message.message_id)) wait = std::move(found.mapped());
+  return std::make_shared<PendingJob>(*this, engine_, retry_, std::move(message), false, is_suspect, std::move(wait));
 }
 
 JobPtr WaitingRoom::after_gap(const WaitingMessage& message, bool may_begin) {

@@ -21,6 +21,9 @@ class WaitingRoom final : public JobSource {
 
   /// False if nothing new was due. Throws what the store throws.
   bool poll();
+  /// Takes the messages out of the engine that hold up their stream while a call on their aggregate is running. The
+  /// next poll records their waits. The caller stores the returned deliveries as pending. Throws like poll().
+  [[nodiscard]] std::vector<JobPtr> withdraw_waiting_for_calls();
   void finished(std::span<const JobPtr> jobs) override { polled_.remove(jobs); }
   [[nodiscard]] PolledJobs& polled() { return polled_; }
   [[nodiscard]] const std::vector<std::string>& abilities() const { return abilities_; }
@@ -41,6 +44,9 @@ class WaitingRoom final : public JobSource {
   const std::vector<std::string> abilities_;
   const TimePoint started_at_;
   PolledJobs polled_;
+  std::map<std::string, Failure> waits_;  ///< for running calls, by message id
+  std::set<std::string> queued_;          ///< the ids of the messages that were in the engine at the last look
+  Instant next_look_{};
 };
 
 }  // namespace quadrille::runtime

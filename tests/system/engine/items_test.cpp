@@ -101,6 +101,37 @@ TEST_F(FanOutItems, AVersionThatFindsAnotherKeyLeavesARunningOneAlone) {
   EXPECT_EQ(calls().size(), 4U) << distinct_calls() << " idempotency keys";
 }
 
+/// Each Split is a saga of its own on the stream `a`. The seat of the first two is the key on which Charge is calling.
+TEST_F(FanOutItems, MessagesThatWaitForARunningCallHoldUpNoOtherSaga) {
+  start();
+  const std::string calling = "Charge:call Charge:wait";
+  send("Order", calling);
+  ASSERT_TRUE(called(1));
+  for (const auto& seat : {calling, calling, std::string("other")}) split("a", {seat});
+  ASSERT_TRUE(eventually([&] { return history("other") == "Seated"; }));
+  EXPECT_EQ(history(calling), "");
+  EXPECT_EQ(count("waiting WHERE item <> ''"), 1) << "an earlier release runs items in any order";
+  EXPECT_EQ(count("waiting WHERE since = 'infinity'"), 2) << "an earlier release would delete the others";
+  release();
+  ASSERT_TRUE(recorded(4));
+  auto sent = ids("id", "key = 'a'", "desk");
+  std::ranges::rotate(sent, sent.end() - 1);
+  EXPECT_EQ(ids("causation_id", "type = 'tickets.Seated'", "till"), sent);
+}
+
+TEST_F(FanOutItems, OneThatWaitsForARunningCallHoldsUpNoOtherSaga) {
+  start();
+  const std::string calling = "Charge:call Charge:wait";
+  send("Order", calling);
+  ASSERT_TRUE(called(1));
+  split("a", {calling, "sibling"});
+  split("a", {"other"});
+  ASSERT_TRUE(eventually([&] { return history("other") == "Seated" && history("sibling") == "Seated"; }));
+  release();
+  ASSERT_TRUE(recorded(4));
+  EXPECT_EQ(history(calling), "Charged Seated");
+}
+
 TEST_F(FanOutItems, KeepTheOrderOfEachKeyThroughAKillAndOnTwoInstances) {
   start({{"QUADRILLE_LEASE_TIME", "3s"}});
   system_->start("till", 1);

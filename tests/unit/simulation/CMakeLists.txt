@@ -3,3 +3,5 @@ quadrille_tests(simulation_tests IN simulation_test
           verdict.cpp watched_store.cpp watched_broker.cpp
   DEPS ${quadrille_allocator} quadrille::coverage quadrille::memory quadrille::runtime quadrille::shop_inventory
        quadrille::shop_order quadrille::shop_payment quadrille::shop_shipping quadrille::testing)
+quadrille_contract(concert_contract PROTOS concert.proto)
+quadrille_tests(shared_stream_tests IN simulation_test SOURCES shared_stream_test.cpp DEPS concert_contract quadrille::testing)

@@ -1,0 +1,117 @@
+// The part of message_jobs.hpp that handles pending messages.
+#include "ports/wait_name.hpp"
+#include "runtime/inbox/left_to_newer.hpp"
+#include "runtime/inbox/message_jobs.hpp"
+#include "runtime/inbox/superseded.hpp"
+#include "runtime/steps/edited_retry.hpp"
+
+namespace quadrille::runtime {
+
+PendingJob::PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, WaitingMessage message,
+                       bool despite_gap, bool is_suspect, std::optional<Failure> wait)
+    : MessageJob(its_source, engine, retry,
+                 {.id = message.message_id,
+                  .bytes = 2 * message.message.payload.size(),
+                  .isolate = is_suspect,
+                  .item = message.item},
+                 read(engine, message.message, is_suspect, std::move(wait))),
+      message_(std::move(message)),
+      despite_gap_(despite_gap) {
+  state.calls.edited = message_.message.headers.contains(edited_header);
+}
+
+void PendingJob::request(RowRequest& rows) {
+  if (is_ordered(message_)) rows.streams.insert(message_.stream);
+  request_command(rows);
+}
+
+bool PendingJob::is_unchanged(JobRows& rows) const {
+  const auto row = rows.transaction.pending().find_waiting(rows.speaker.participant, about.id);
+  // A wait moves the due time without counting an attempt.
+  if (row && row->state == Waiting::retry && row->due_at > std::max(message_.due_at, rows.now)) return false;
+  return row && row->state != Waiting::parked && row->attempts == message_.attempts && row->stuck == message_.stuck &&
+         row->left_type == message_.left_type && row->item == message_.item && row->message == message_.message;
+}
+
+bool PendingJob::may_wait_aside() const {
+  return MessageJob::may_wait_aside() &&
+         (message_.item.empty() ? is_ordered(message_) : !wait_name::is_one(message_.item));
+}
+
+void PendingJob::set_aside(JobRows& rows) {
+  if (admit(rows)) finding_ = Finding::behind;  // an item that is next in its stream always passes
+  record(rows, false);
+}
+
+bool PendingJob::admit(JobRows& rows) {
+  finding_ = Finding::changed;
+  check_command(rows);
+  if (!is_unchanged(rows)) return false;
+  if (is_ordered(message_)) {
+    rows.gate.release(message_.stream, message_.version);
+    const auto verdict = rows.gate.judge(message_.stream, message_.version, wait_names_);
+    if (verdict == Gate::Verdict::old) finding_ = Finding::stale;
+    if (verdict == Gate::Verdict::behind) finding_ = Finding::behind;
+    if (verdict != (despite_gap_ ? Gate::Verdict::gap : Gate::Verdict::next)) return false;
+    if (despite_gap_ &&
+        rows.transaction.pending().oldest_waiting(rows.speaker.participant, message_.stream) != message_.version)
+      return false;
+  }
+  finding_ =
+      !state.failure && content_.event && engine_.handler().leaves(event()) ? Finding::for_newer_version : Finding::due;
+  if (finding_ == Finding::due && needs_run() && !about.command_key.empty() &&
+      !superseding_command(engine_.context().part, rows.transaction, message_, rows.now).empty())
+    skips_command_ = true;
+  return finding_ == Finding::due;
+}
+
+void PendingJob::assume_done(JobRows& rows) const {
+  if (is_ordered(message_)) rows.gate.assume_passed(message_.stream, message_.version);
+}
+
+void PendingJob::decide(UnitOfWork& unit) const {
+  const auto& part = engine_.context().part;
+  if (!is_ordered(message_) && !part.knows(event().type))
+    static_cast<void>(part.parse(event().type, event().payload));  // throws the reason
+  if (!skips_command_) engine_.handler().handle(event(), unit, message_.attempts + 1);
+}
+
+void PendingJob::join_items_or_wait(JobRows& rows) const {
+  auto message = message_;
+  if (make_item(rows, message)) {
+    rows.transaction.pending().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+  } else {
+    if (message.state == Waiting::behind) return;
+    message.state = Waiting::behind;
+    message.due_at = rows.now;
+  }
+  rows.new_pending.push_back(std::move(message));
+}
+
+void PendingJob::record(JobRows& rows, bool admitted) {
+  if (finding_ == Finding::changed) return;
+  if (finding_ == Finding::behind) return join_items_or_wait(rows);
+  if (admitted && state.failure) {
+    auto message = message_;
+    if (make_failed_item(rows, message, *state.failure))  // a row keeps its place in the stream
+      rows.transaction.pending().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+    else if (is_ordered(message))
+      rows.gate.hold_back(message.stream, message.version);
+    return record_failure(rows, std::move(message), *state.failure);
+  }
+  if (admitted) record_command(rows);
+  rows.transaction.pending().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+  if (finding_ == Finding::stale)
+    ++rows.tally.stale;
+  else if (is_ordered(message_))
+    rows.gate.pass(message_.stream, message_.version);
+  if (finding_ == Finding::for_newer_version) {
+    rows.new_pending.push_back(left_to_newer(message_, event().type, rows.now));
+  } else if (message_.stuck) {
+    say_resumed(rows.transaction, rows.speaker, message_, v1::StepResumed::HANDLED, "", rows.now);
+    ++rows.tally.resumed;
+    engine_.context().log.info("no longer stuck", about.log);
+  }
+}
+
+}  // namespace quadrille::runtime
