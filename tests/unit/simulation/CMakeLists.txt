@@ -1,6 +1,6 @@
 quadrille_tests(simulation_tests IN simulation_test
   SOURCES simulation_test.cpp explorer_test.cpp simulation.cpp stage.cpp explorer.cpp decision.cpp shrink.cpp ledger.cpp books.cpp
-          verdict.cpp watched_store.cpp watched_broker.cpp
+          verdict.cpp watched_store.cpp watched_broker.cpp variation.cpp
   DEPS ${quadrille_allocator} quadrille::coverage quadrille::memory quadrille::runtime quadrille::shop_inventory
        quadrille::shop_order quadrille::shop_payment quadrille::shop_shipping quadrille::testing)
 quadrille_contract(concert_contract PROTOS concert.proto)

@@ -6,6 +6,7 @@
 #include "runtime/inbox/dispatcher.hpp"
 #include "scaffold/coverage/report.hpp"
 #include "unit/simulation/stage.hpp"
+#include "unit/simulation/variation.hpp"
 
 #include <algorithm>
 #include <array>
@@ -100,7 +101,7 @@ class Explorer {
 
   void run(Path path) {
     const SeededRandom random(exploration_seed);
-    Stage stage(cast_, flaw_);
+    Stage stage(cast_, flaw_, settings_of(exploration_seed));
     Past past(cast_);
     try {
       for (const auto& decision : path.schedule) perform(stage, past, decision);

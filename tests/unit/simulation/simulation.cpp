@@ -2,6 +2,7 @@
 
 #include "core/random.hpp"
 #include "unit/simulation/stage.hpp"
+#include "unit/simulation/variation.hpp"
 
 #include <exception>
 
@@ -9,7 +10,7 @@ namespace simulation {
 
 Outcome simulate(Cast& cast, std::uint64_t seed, const Schedule& schedule, Flaw flaw) {
   const quadrille::SeededRandom random(seed);
-  Stage stage(cast, flaw, seed % 2 == 0 ? 100 : 0);  // half of the schedules treat every step as slow
+  Stage stage(cast, flaw, settings_of(seed));
   try {
     for (const auto& decision : schedule) {
       stage.perform(decision);

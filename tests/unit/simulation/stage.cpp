@@ -19,14 +19,13 @@ using namespace quadrille;
 using namespace quadrille::testing;
 using std::chrono::milliseconds;
 
-Stage::Stage(Cast& cast, Flaw flaw, std::uint32_t trial_runs) : World({.tuning = {.trial_runs = trial_runs}}), flaw_(flaw) {
+Stage::Stage(Cast& cast, Flaw flaw, const Settings& settings) : World(settings), flaw_(flaw) {
   for (std::size_t i = 0; i < participants; ++i) {
     ledgers_.push_back(std::make_unique<Ledger>(cast.roles[i].part.name(), history_));
     auto& ledger = *ledgers_.back();
     cast.roles[i].witness.on_run([this, &ledger](const StepRun& run) {
       // Only its events tie a run to the transaction that commits it.
-      (run.said.empty() ? history_.runs : ledger.work.runs).push_back(run);
-      ledger.runs[acting() ? owner() : ""].push_back(run);
+      (run.said.empty() ? history_.runs : ledger.runs[acting() ? owner() : ""]).push_back(run);
     });
     add(cast.roles[i], instances_of_each);
     actors()[i]->store.on_moment([this, &ledger](memory::MemoryStore::Moment moment) {

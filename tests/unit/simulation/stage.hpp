@@ -22,8 +22,8 @@ namespace simulation {
 /// The World of one run: carries out decisions, and has a ledger on everything that is committed.
 class Stage final : public quadrille::testing::World {
  public:
-  /// The cast outlives it. Each step runs `trial_runs` times under an attempt.
-  Stage(Cast& cast, Flaw flaw, std::uint32_t trial_runs = 0);
+  /// The cast outlives it.
+  Stage(Cast& cast, Flaw flaw, const Settings& settings);
   ~Stage() override;
   Stage(const Stage&) = delete;
   Stage& operator=(const Stage&) = delete;

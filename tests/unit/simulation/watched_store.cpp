@@ -187,9 +187,8 @@ class WatchedKeyLocks final : public KeyLocks {
 class WatchedTransaction final : public Transaction {
  public:
   WatchedTransaction(WatchedStore& store, std::unique_ptr<Transaction> inner)
-      : store_(store), inner_(std::move(inner)) {
-    store_.ledger_.work = {};
-  }
+      : store_(store), outer_work_(std::exchange(store.ledger_.work, {})), inner_(std::move(inner)) {}
+  ~WatchedTransaction() override { store_.ledger_.work = std::move(outer_work_); }
   EventLog& events() override { return events_; }
   Outbox& outbox() override { return outbox_; }
   Inbox& inbox() override { return inbox_; }
@@ -216,6 +215,7 @@ class WatchedTransaction final : public Transaction {
 
  private:
   WatchedStore& store_;
+  Ledger::Work outer_work_;  ///< a step may read while the transaction that has loaded it is open
   std::unique_ptr<Transaction> inner_;
   WatchedEvents events_{inner_->events(), store_.ledger_};
   WatchedOutbox outbox_{inner_->outbox(), store_.ledger_};
