@@ -38,6 +38,13 @@ Witness::Outcome refusal_of(const runtime::Part& part, const contract::Step& ste
   return outcome;
 }
 
+/// The runs take turns on the engine's three paths: under an attempt, committed by the loading transaction, and
+/// committed by a later one. A story is too short for its steps to prove quick by themselves.
+runtime::Tuning tuning_of_run(std::size_t run) {
+  if (run % 3 == 0) return {};
+  return {.trial_runs = 0, .finishes_in_time = [run] { return run % 3 == 1; }};
+}
+
 }  // namespace
 
 /// Lets a resource run short, so that the step's own code refuses.
@@ -86,7 +93,8 @@ class ExploredRun::SlowingStep final : public runtime::EffectStep {
 
 // With batches of one, each commit belongs to one saga.
 ExploredRun::ExploredRun(Plan plan, const ExploreOptions& options, ExploreBudget& budget)
-    : system(std::make_unique<Choreography::Impl>(1, World::Settings{.batch = 1})),
+    : system(
+          std::make_unique<Choreography::Impl>(1, World::Settings{.batch = 1, .tuning = tuning_of_run(budget.runs())})),
       plan_(std::move(plan)),
       options_(options),
       budget_(budget) {

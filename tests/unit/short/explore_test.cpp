@@ -108,5 +108,21 @@ TEST(Explorer, ComparesTheProviderWithTheSagas) {
   EXPECT_THAT(explore_card<Till>, ::testing::ThrowsMessage<std::runtime_error>(HasSubstr("was not reversed")));
 }
 
+/// Only a step that runs without an attempt has to start again before its first call.
+TEST(Explorer, AlsoRunsStepsAsIfTheyHadProvedQuick) {
+  static int restarts = 0;
+  struct Till : Payment {
+    ChargeResult charge(const OrderPlaced& order, Step& step) override {
+      if (++starts == 2 && !has_called) ++restarts;
+      step.call("look up", [this](const std::string&) { has_called = true; });
+      return Payment::charge(order, step);
+    }
+    int starts = 0;
+    bool has_called = false;
+  };
+  EXPECT_EQ(failure_of<Till>(), "");
+  EXPECT_GT(restarts, 0);
+}
+
 }  // namespace
 }  // namespace purchase::exploring
