@@ -41,7 +41,7 @@ quadrille_test_program(system_test LABEL integration TIMEOUT 400
        project-headers installable quadrille-demo
        record-shop shop-demo shop-mutant shop-payment-double-void tickets webshop with-shared-servers)
 quadrille_test_program(browser_test LABEL browser TIMEOUT 700 RUNS ${shop} installable shop-payment-planted)
-quadrille_test_program(chaos_test LABEL chaos TIMEOUT 400 RUNS ${shop} quadrille skewed-clock)
+quadrille_test_program(chaos_test LABEL chaos TIMEOUT 400 RUNS ${shop} bookkeeper quadrille skewed-clock)
 # Each of these has its own variant of a contract, and one program can hold only one variant.
 quadrille_test_program(conducted_beside_test LABEL unit TIMEOUT 60)
 quadrille_test_program(conducted_pivot_test LABEL unit TIMEOUT 60)

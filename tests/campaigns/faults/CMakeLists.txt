@@ -5,5 +5,5 @@ set_target_properties(skewed-clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_R
 quadrille_tests(chaos_tests IN chaos_test
   SOURCES backup_faults.cpp chaos_test.cpp link_faults.cpp nats_faults.cpp postgres_faults.cpp process_faults.cpp scene.cpp
           watch.cpp audit_test.cpp clock_test.cpp
-  DEPS quadrille::cluster_faults quadrille::dev quadrille::embedded quadrille::jetstream quadrille::shop_load quadrille::small_disk quadrille::tcp_link
+  DEPS bookkeeper_contract quadrille::cluster_faults quadrille::dev quadrille::embedded quadrille::jetstream quadrille::shop_load quadrille::small_disk quadrille::tcp_link
        quadrille::test_support quadrille::traffic QuadrilleDep::httplib QuadrilleDep::pqxx nlohmann_json::nlohmann_json)

@@ -7,10 +7,12 @@
 #include "load/load.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "quadrille/error.hpp"
+#include "support/bookkeeper/bookkeeper.hpp"
 #include "support/cluster_faults.hpp"
 #include "support/test_seed.hpp"
 
 #include <gtest/gtest.h>
+#include <pqxx/pqxx>
 
 #include <algorithm>
 #include <atomic>
@@ -186,10 +188,24 @@ class Chaos : public ::testing::Test {
     const bool settled = embedded::await(quiet, extent_.patience);
     EXPECT_TRUE(settled) << "work is still pending after the timeout";
     for (const auto& violation : shop::audit(scene_.system(), opening_, orders)) ADD_FAILURE() << violation;
+    if (settled) expect_exact_tables();
     if (!settled) describe_stall();
     for (const auto& [name, end] : scene_.system().ended())
       ADD_FAILURE() << name << " stopped with exit code " << end.code << ":\n" << embedded::tail(end.log);
     ++audits_;
+  }
+
+  void expect_exact_tables() {
+    pqxx::connection connection(scene_.database("bookkeeper"));
+    pqxx::transaction<pqxx::isolation_level::repeatable_read> work(connection);
+    const auto column = [&](const std::string& query) {
+      std::multiset<std::string> values;
+      for (const auto& row : work.exec(query)) values.insert(row[0].c_str());
+      return values;
+    };
+    const auto events = column("SELECT type || ' ' || key FROM quadrille.events WHERE category = 'bookkeeper'");
+    EXPECT_GE(events.size(), 2 * all_orders().size()) << "each order has a start and an end";
+    for (const auto& finding : bookkeeper::audit(events, column)) ADD_FAILURE() << finding;
   }
 
   void describe_stall() {

@@ -1,6 +1,9 @@
 #include "campaigns/faults/scene.hpp"
 
+#include "support/bookkeeper/bookkeeper.hpp"
 #include "support/places.hpp"
+
+#include <pqxx/pqxx>
 
 #include <cstdint>
 #include <fstream>
@@ -16,7 +19,7 @@ Scene::Scene(const Options& options) : folder_(options.folder) {
   dev::System::Options shop{.folder = folder_,
                             .services = services(),
                             .log_tailing = options.log_tailing,
-                            .postgres_settings = {{"max_connections", "100"}},  // soon taken
+                            .postgres_settings = {{"max_connections", "120"}},  // soon taken
                             .nats_servers = options.nats_servers};
   for (const auto* participant : participants) {
     set_clock(participant, std::chrono::seconds(0));
@@ -24,6 +27,8 @@ Scene::Scene(const Options& options) : folder_(options.folder) {
     shop.postgres_through[participant] = (to_postgres_[participant] = std::make_unique<support::TcpLink>())->port();
   }
   system_.emplace(std::move(shop));
+  pqxx::connection connection(system_->owner_url("bookkeeper"));
+  pqxx::nontransaction(connection).exec(bookkeeper::schema);
   for (const auto* participant : participants) {
     to_nats(participant).lead_to(system_->nats().port());
     to_postgres(participant).lead_to(system_->postgres().port());
@@ -32,6 +37,7 @@ Scene::Scene(const Options& options) : folder_(options.folder) {
 
 std::vector<dev::ServiceSpec> Scene::services() const {
   auto specs = dev::shop_services(binaries());
+  specs.push_back({"bookkeeper", binaries() / "bookkeeper", {}});
   for (auto& spec : specs)
     spec.environment = {{"QUADRILLE_LOG_LEVEL", "warn"},
                         {"QUADRILLE_LEASE_TIME", "2s"},

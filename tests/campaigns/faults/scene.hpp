@@ -19,10 +19,10 @@
 
 namespace quadrille::chaos {
 
-inline constexpr std::array<const char*, 4> participants{"order", "payment", "inventory", "shipping"};
+inline constexpr std::array<const char*, 5> participants{"order", "payment", "inventory", "shipping", "bookkeeper"};
 inline constexpr int instances = 2;
 
-/// The shop, two instances of every participant, and all by which something in it can go wrong.
+/// The shop and its bookkeeper, two instances of every participant, and all by which something in it can go wrong.
 class Scene {
  public:
   struct Options {
