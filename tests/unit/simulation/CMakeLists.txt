@@ -1,7 +1,11 @@
+quadrille_library(simulation
+  SOURCES simulation.cpp stage.cpp decision.cpp shrink.cpp ledger.cpp books.cpp verdict.cpp watched_store.cpp watched_broker.cpp
+          variation.cpp
+  INCLUDE ${PROJECT_SOURCE_DIR}/tests
+  DEPS quadrille::memory quadrille::runtime quadrille::shop_inventory quadrille::shop_order quadrille::shop_payment
+       quadrille::shop_shipping quadrille::testing)
 quadrille_tests(simulation_tests IN simulation_test
-  SOURCES simulation_test.cpp explorer_test.cpp simulation.cpp stage.cpp explorer.cpp decision.cpp shrink.cpp ledger.cpp books.cpp
-          verdict.cpp watched_store.cpp watched_broker.cpp variation.cpp
-  DEPS ${quadrille_allocator} quadrille::coverage quadrille::memory quadrille::runtime quadrille::shop_inventory
-       quadrille::shop_order quadrille::shop_payment quadrille::shop_shipping quadrille::testing)
+  SOURCES simulation_test.cpp explorer_test.cpp explorer.cpp
+  DEPS ${quadrille_allocator} quadrille::coverage quadrille::simulation)
 quadrille_contract(concert_contract PROTOS concert.proto)
 quadrille_tests(shared_stream_tests IN simulation_test SOURCES shared_stream_test.cpp DEPS concert_contract quadrille::testing)

@@ -8,6 +8,8 @@
 #include "unit/simulation/decision.hpp"
 
 #include <array>
+#include <functional>
+#include <optional>
 
 namespace simulation {
 
@@ -20,6 +22,14 @@ struct Cast {
   std::array<quadrille::testing::Role, participants> roles{
       quadrille::testing::Role(order), quadrille::testing::Role(payment), quadrille::testing::Role(inventory),
       quadrille::testing::Role(shipping)};
+
+  /// A further participant, whose steps have tables of their own.
+  struct WithSql {
+    quadrille::testing::Role& role;
+    quadrille::Store& database;  ///< each run rolls back what it has written
+    std::function<std::vector<std::string>(quadrille::Transaction&)> audit;  ///< returns the findings at the end
+  };
+  std::optional<WithSql> with_sql;
 };
 
 }  // namespace simulation

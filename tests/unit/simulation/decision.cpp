@@ -7,7 +7,7 @@
 namespace simulation {
 namespace {
 
-constexpr std::array<const char*, participants> names{"order", "payment", "inventory", "shipping"};
+constexpr std::array<const char*, participants + 1> names{"order", "payment", "inventory", "shipping", "bookkeeper"};
 constexpr std::array<const char*, 4> loops{"leases", "dispatcher", "sweeper", "relay"};
 constexpr std::array<const char*, moments> places{"before begin",  "before commit", "after commit", "before publish",
                                                   "after publish", "before ack",    "after ack"};
@@ -18,7 +18,7 @@ std::string instance(std::size_t index) {
 
 class Chooser {
  public:
-  explicit Chooser(std::uint64_t seed) : random_(seed) {}
+  Chooser(std::uint64_t seed, bool with_sql) : random_(seed), with_sql_(with_sql) {}
 
   std::size_t below(std::size_t end) { return random_() % end; }
   std::int64_t between(std::int64_t least, std::int64_t most) {
@@ -28,18 +28,18 @@ class Chooser {
   Decision step() {
     // Who hears and who publishes is where the races are.
     constexpr std::array<std::size_t, 10> often{0, 0, 1, 1, 1, 1, 2, 3, 3, 3};
-    return {Act::step, below(instances), often.at(below(often.size())), 0};
+    return {Act::step, one_of(instances_of_each), often.at(below(often.size())), 0};
   }
   Decision fault() {
     switch (below(11)) {
       case 0:
-        return {Act::crash, below(instances), 0, 0};
+        return {Act::crash, one_of(instances_of_each), 0, 0};
       case 1:
-        return {Act::start, below(instances), 0, 0};
+        return {Act::start, one_of(instances_of_each), 0, 0};
       case 2:
-        return {Act::freeze, below(instances), 0, 0};
+        return {Act::freeze, one_of(instances_of_each), 0, 0};
       case 3:
-        return {Act::wake, below(instances), 0, 0};
+        return {Act::wake, one_of(instances_of_each), 0, 0};
       case 4:
         return {Act::crash_at, below(6), below(moments), 0};
       case 5:  // past the leases, and often past the broker's patience
@@ -51,14 +51,20 @@ class Chooser {
       case 8:
         return {below(2) == 0 ? Act::lose_answers : Act::lose_acks, 0, 0, between(1, 4)};
       case 9:
-        return {Act::fail_commit, below(participants), below(2), 0};
+        return {Act::fail_commit, one_of(1), below(2), 0};
       default:  // now and then until its message is parked
         return {Act::fail_step, 0, below(std::size(failing_steps)), below(2) == 0 ? 20 : between(1, 3)};
     }
   }
 
  private:
+  /// A participant, or one of the `each` instances of one. The participant with SQL gets a third of the choices.
+  std::size_t one_of(std::size_t each) {
+    return with_sql_ && below(3) == 0 ? participants * each + below(each) : below(participants * each);
+  }
+
   std::mt19937_64 random_;
+  const bool with_sql_;
 };
 
 }  // namespace
@@ -126,11 +132,11 @@ std::string Decision::text() const {
   return "?";
 }
 
-Schedule random_schedule(std::uint64_t seed) {
-  Chooser choose(seed);
+Schedule random_schedule(std::uint64_t seed, bool with_sql) {
+  Chooser choose(seed, with_sql);
   Schedule schedule;
   const auto length = 10 + choose.below(30);
-  const auto sagas = 1 + choose.below(2);
+  const auto sagas = (with_sql ? 3 : 1) + choose.below(2);
   for (std::size_t order = 0; order < sagas; ++order)
     schedule.push_back({Act::place, order, choose.below(2), choose.between(100, 400)});
   for (std::size_t i = 0; i < length; ++i) {

@@ -47,7 +47,6 @@ using Schedule = std::vector<Decision>;
 
 inline constexpr std::size_t participants = 4;
 inline constexpr std::size_t instances_of_each = 2;
-inline constexpr std::size_t instances = participants * instances_of_each;
 
 struct FailingStep {
   const char* participant;
@@ -57,7 +56,7 @@ inline constexpr FailingStep failing_steps[] = {{"payment", "Authorize"}, {"inve
                                                 {"payment", "Capture"},   {"payment", "Void"},
                                                 {"order", "Reject"},      {"order", "GiveUp"}};
 
-/// The same for the same seed.
-[[nodiscard]] Schedule random_schedule(std::uint64_t seed);
+/// The same for the same seed. `with_sql`: for Cast::with_sql, with more orders, which compete for its rows.
+[[nodiscard]] Schedule random_schedule(std::uint64_t seed, bool with_sql = false);
 
 }  // namespace simulation

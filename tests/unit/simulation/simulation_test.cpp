@@ -1,19 +1,15 @@
 // The shop's sagas under thousands of schedules: who acts next, what gets lost or doubled, who dies or freezes where.
 #include "unit/simulation/simulation.hpp"
 
-#include "unit/simulation/shrink.hpp"
-
 #include <gtest/gtest.h>
 
 #include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cmath>
-#include <cstdlib>
 #include <iostream>
 #include <mutex>
 #include <optional>
-#include <sstream>
 #include <thread>
 #include <vector>
 
@@ -21,25 +17,6 @@ namespace simulation {
 namespace {
 
 using quadrille::testing::SagaState;
-
-std::optional<std::uint64_t> number_from(const char* variable) {
-  const char* given = std::getenv(variable);
-  return given == nullptr ? std::nullopt : std::optional<std::uint64_t>(std::strtoull(given, nullptr, 10));
-}
-
-std::string told(std::uint64_t seed, const Schedule& schedule, const Outcome& outcome) {
-  std::ostringstream text;
-  text << "QUADRILLE_SEED=" << seed << " reproduces it; " << schedule.size() << " decisions are enough:\n";
-  for (const auto& decision : schedule) text << "  " << decision.text() << "\n";
-  for (const auto& finding : outcome.findings) text << "  => " << finding << "\n";
-  return text.str();
-}
-
-/// The smallest schedule that fails as this one does.
-Schedule smallest(Cast& cast, std::uint64_t seed, Flaw flaw) {
-  return shrink(random_schedule(seed),
-                [&](const Schedule& shorter) { return !simulate(cast, seed, shorter, flaw).findings.empty(); });
-}
 
 /// What all schedules together came to.
 struct Total {

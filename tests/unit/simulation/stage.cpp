@@ -19,19 +19,24 @@ using namespace quadrille;
 using namespace quadrille::testing;
 using std::chrono::milliseconds;
 
-Stage::Stage(Cast& cast, Flaw flaw, const Settings& settings) : World(settings), flaw_(flaw) {
-  for (std::size_t i = 0; i < participants; ++i) {
-    ledgers_.push_back(std::make_unique<Ledger>(cast.roles[i].part.name(), history_));
+Stage::Stage(Cast& cast, Flaw flaw, const Settings& settings) : World(settings), cast_(cast), flaw_(flaw) {
+  for (std::size_t i = 0; i < participants + (cast.with_sql ? 1 : 0); ++i) {
+    auto& role = i < participants ? cast.roles[i] : cast.with_sql->role;
+    ledgers_.push_back(std::make_unique<Ledger>(role.part.name(), history_));
     auto& ledger = *ledgers_.back();
-    cast.roles[i].witness.on_run([this, &ledger](const StepRun& run) {
+    role.witness.on_run([this, &ledger](const StepRun& run) {
       // Only its events tie a run to the transaction that commits it.
       (run.said.empty() ? history_.runs : ledger.runs[acting() ? owner() : ""]).push_back(run);
     });
-    add(cast.roles[i], instances_of_each);
+    add(role, instances_of_each);
     actors()[i]->store.on_moment([this, &ledger](memory::MemoryStore::Moment moment) {
       if (moment == memory::MemoryStore::Moment::after_commit) ledger.committed();
       reached(static_cast<Moment>(moment));
     });
+  }
+  if (cast.with_sql) {
+    actors().back()->store.use_tables_of(cast.with_sql->database);
+    stores_.back()->defer_sql_like(cast.with_sql->database);
   }
   broker().on_moment([this](memory::MemoryBroker::Moment moment) {
     reached(static_cast<Moment>(static_cast<std::size_t>(moment) + 3));
@@ -190,10 +195,12 @@ void Stage::come_to_rest() {
 
 Outcome Stage::outcome() {
   std::vector<Judged> judged;
-  for (std::size_t i = 0; i < participants; ++i)
+  for (std::size_t i = 0; i < actors().size(); ++i)
     judged.push_back({actors()[i]->role.part, actors()[i]->store, *ledgers_[i]});
   Outcome outcome{
       .findings = {}, .sagas = judge_end(judged, broker(), history_), .steps = history_.runs.size(), .faults = faults_};
+  if (cast_.with_sql)
+    for (const auto& finding : cast_.with_sql->audit(*actors().back()->store.begin())) history_.find(finding);
   outcome.findings = history_.findings;
   return outcome;
 }

@@ -57,6 +57,7 @@ class Stage final : public quadrille::testing::World {
   void reached(Moment moment);
   Fate next_fate();
 
+  Cast& cast_;
   const Flaw flaw_;
   History history_;
   std::vector<std::unique_ptr<Ledger>> ledgers_;

@@ -206,6 +206,20 @@ class WatchedTransaction final : public Transaction {
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
     return inner_->sql(statement, parameters);
   }
+  std::vector<SqlRow> step_sql(std::string_view statement, std::span<const std::string> parameters) override {
+    return inner_->step_sql(statement, parameters);
+  }
+  void end_step_sql() override { inner_->end_step_sql(); }
+  std::optional<std::vector<SqlRow>> query_alone(std::string_view statement,
+                                                 std::span<const std::string> parameters) override {
+    return sql(statement, parameters);
+  }
+  DeferredFaults send_deferred(std::span<const DeferredStatement* const> statements) override {
+    DeferredFaults faults;
+    for (std::size_t i = 0; i < statements.size(); ++i)
+      if (sql(statements[i]->text, statements[i]->parameters) != statements[i]->rows) faults.changed.push_back(i);
+    return faults;
+  }
   void savepoint() override { inner_->savepoint(); }
   void roll_back_to_savepoint() override { inner_->roll_back_to_savepoint(); }
   std::vector<Outbox::Entry> commit() override {

@@ -21,6 +21,11 @@ class WatchedStore final : public quadrille::Store {
 
   [[nodiscard]] std::unique_ptr<quadrille::Transaction> begin() override;
   [[nodiscard]] quadrille::TimePoint now() override { return inner_.now(); }
+  /// From now on, the statements that are plain in this database are deferred. The memory store alone defers none.
+  void defer_sql_like(quadrille::Store& database) { database_ = &database; }
+  [[nodiscard]] bool is_plain(const quadrille::SqlShape& statement) override {
+    return database_ != nullptr && database_->is_plain(statement);
+  }
   void ring() override { inner_.ring(); }
   bool await_ring(std::chrono::milliseconds longest) override { return inner_.await_ring(longest); }
   void maintain() override { inner_.maintain(); }
@@ -29,6 +34,7 @@ class WatchedStore final : public quadrille::Store {
   friend class WatchedTransaction;
 
   quadrille::Store& inner_;
+  quadrille::Store* database_ = nullptr;
   Ledger& ledger_;
   const History& history_;
   const Flaw flaw_;
