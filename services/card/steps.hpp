@@ -3,6 +3,8 @@
 #include "card.steps.hpp"
 #include "quadrille/provider.hpp"
 
+#include <algorithm>
+
 namespace card {
 
 struct Order : steps::Order {
@@ -59,7 +61,9 @@ struct Payment : steps::Payment {
 
 struct Shipping : steps::Shipping {
   ShipResult ship(const PaymentCharged& order, Step& step) override {
-    for (const auto& line : order.lines()) {
+    std::vector lines(order.lines().begin(), order.lines().end());
+    std::ranges::sort(lines, {}, &Line::item);  // so that two orders never wait for each other's rows
+    for (const auto& line : lines) {
       const auto taken = step.query("UPDATE stock SET count = count - $2 WHERE item = $1 AND count >= $2 RETURNING 1",
                                     line.item(), line.count());
       if (taken.empty()) {
