@@ -1,5 +1,5 @@
 // The headline benchmark: the README's example under `quadrille dev run`, with the tracker and default settings.
-// usage: [INSTANCES=2] node tools/bench/example.mjs [calls] [idle]; see framework/docs/reference/benchmarks.md.
+// usage: [INSTANCES=2] node tools/bench/example.mjs [calls | audited | returning | locking | reading] [idle]; see framework/docs/reference/benchmarks.md.
 import {execFileSync} from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
@@ -8,11 +8,22 @@ import {idleCosts} from './idle.mjs';
 import {ask, benchmark, databaseOf, host, latency, programs, saga, start, subscribe, throughput} from './saga_client.mjs';
 
 const participants = ['order', 'payment', 'shipping'];
-const program = process.argv.includes('calls') ? 'bench-purchase' : 'purchase';
+const form = ['calls', 'audited', 'returning', 'locking', 'reading'].find((name) => process.argv.includes(name));
+const program = form ? 'bench-purchase' : 'purchase';
+process.env.BENCH_SQL = form ?? '';
 const accounts = 1000;
 const inFlight = 256;
 const instances = Number(process.env.INSTANCES ?? 1);
 if (!Number.isInteger(instances) || instances < 1 || instances > 16) throw new Error('INSTANCES is a number from 1 to 16');
+
+const tables = `CREATE TABLE public.records (id text PRIMARY KEY, value text);
+  CREATE TABLE public.accounts (id text PRIMARY KEY, orders int DEFAULT 0);
+  INSERT INTO public.accounts SELECT 'a' || n FROM generate_series(0, ${accounts}) AS n; ANALYZE public.accounts;
+  CREATE TABLE public.audit (id text, at timestamptz DEFAULT now());
+  GRANT ALL ON public.records, public.accounts, public.audit TO PUBLIC;`;
+const trigger = `CREATE FUNCTION public.audited() RETURNS trigger LANGUAGE plpgsql
+    AS 'BEGIN INSERT INTO public.audit VALUES (NEW.id); RETURN NULL; END';
+  CREATE TRIGGER audited AFTER INSERT ON public.records FOR EACH ROW EXECUTE FUNCTION public.audited()`;
 
 /**
  * The bytes in each store so far.
@@ -43,8 +54,7 @@ async function measure(folder) {
   const fill = 'INSERT INTO quadrille.quantities (resource, total)';
   ask(asOwner('payment'), `${fill} SELECT 'balance/a' || n, 1e12 FROM generate_series(0, ${accounts}) AS n`);
   ask(asOwner('shipping'), `${fill} VALUES ('stock/book', 1e12) ON CONFLICT (resource) DO UPDATE SET total = 1e12`);
-  for (const name of ['payment', 'shipping'])
-    ask(asOwner(name), 'CREATE TABLE public.records (id text PRIMARY KEY, value text); GRANT INSERT ON public.records TO PUBLIC');
+  for (const name of ['payment', 'shipping']) ask(asOwner(name), tables + (form === 'audited' ? trigger : ''));
   if (instances > 1)
     execFileSync(`${programs}/quadrille`, ['deploy', 'services/purchase', '--partitions=16', `--nats-url=nats://${host}:${natsPort}`]);
   for (let n = 1; n < instances; ++n)
@@ -63,6 +73,9 @@ async function measure(folder) {
   console.log(`bytes per saga: ${grown.join(', ')} | deadlocks: ${ask(asOwner('order'), 'SELECT sum(deadlocks) FROM pg_stat_database')}`);
   const events = participants.map((name) => ask(asOwner(name), 'SELECT count(*) FROM quadrille.events'));
   if (String(events) !== String([2 * sagas, sagas, sagas])) throw new Error(`${sagas} sagas ran, but the participants stored ${events} events`);
+  const written = ['payment', 'shipping'].map((name) =>
+    ask(asOwner(name), 'SELECT count(*) + (SELECT sum(orders) FROM public.accounts) FROM public.records'));
+  if (form && written.some((count) => count !== sagas)) throw new Error(`${sagas} sagas ran, but the tables have ${written} changes`);
   console.log(`verified: 4 events for each of ${sagas} sagas`);
   if (process.argv.includes('idle')) console.log(await idleCosts(asOwner('order'), folder, natsPort));
 }
