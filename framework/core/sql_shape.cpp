@@ -99,6 +99,10 @@ SqlShape shape_of(std::string_view statement) {
     words.insert(token.value);
     if (token.is_any({"insert", "update", "delete", "merge"})) add_write(tokens, i, shape);
     shape.locks_rows |= token.is("for") && tokens[i + 1].is_any({"update", "no", "share"});
+    const bool begins = i == 0 || tokens[i - 1].is_any({";", "begin", "then", "else", "loop", "atomic"});
+    shape.may_change_session |= token.is_any({"execute", "hold", "temp", "temporary", "pg_temp"}) ||
+                                (begins && token.is_any({"set", "reset", "create", "alter", "listen", "prepare", "call",
+                                                         "do", "load", "discard"}));
     shape.has_order_by |= token.is("order") && tokens[i + 1].is("by");
     shape.varies |= token.is_any({"random", "nextval", "gen_random_uuid", "uuid_generate_v4", "uuidv4", "uuidv7"}) ||
                     (is_sql_time(token) && !words.contains("from"));

@@ -40,9 +40,10 @@ struct SqlShape {
   bool only_confirms = false;  ///< an INSERT, UPDATE or DELETE that ends in RETURNING 1
   bool locks_rows = false;
   bool has_order_by = false;
-  bool is_simple = false;  ///< one SELECT that neither groups rows nor has a subquery
-  bool varies = false;     ///< its result has a random value or the time
-  std::size_t end = 0;     ///< of its text, before a last semicolon and comments
+  bool is_simple = false;           ///< one SELECT that neither groups rows nor has a subquery
+  bool may_change_session = false;  ///< as SET, CREATE TEMP TABLE and dynamic SQL may
+  bool varies = false;              ///< its result has a random value or the time
+  std::size_t end = 0;              ///< of its text, before a last semicolon and comments
   std::set<std::string> names;
   std::set<std::string> functions;
   std::vector<Source> sources;

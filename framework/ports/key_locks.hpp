@@ -40,6 +40,8 @@ class KeyLocks {
   virtual void begin(std::span<const Attempt> attempts) = 0;
   /// Removes the attempts that still have the same key and owner.
   virtual void end(std::span<const Attempt> attempts) = 0;
+  /// The same for attempts of one owner. Throws Error, at the commit at the latest, unless all of them still run.
+  virtual void end_or_fail(std::span<const Attempt> attempts);
 
   // Only a store that outlives a crash needs these.
   /// Records in all attempts of the owner that this job has crashed its process. Skips those that are being changed.

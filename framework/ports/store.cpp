@@ -1,5 +1,7 @@
 #include "ports/store.hpp"
 
+#include "ports/step_sql.hpp"
+
 #include <string>
 #include <utility>
 
@@ -37,6 +39,14 @@ bool Quantities::repeats(std::string_view resource, std::int64_t held, std::int6
       ReasonClass::technical);
 }
 
+void KeyLocks::end_or_fail(std::span<const Attempt> attempts) {
+  for (const auto& attempt : attempts)
+    if (const auto stored = lock(std::span(&attempt.key, 1)).attempts[attempt.key];
+        stored.owner != attempt.owner || stored.starts == 0)
+      throw Error(Disposition::retry, "another instance has taken over the key of this step");
+  end(attempts);
+}
+
 BatchStart Transaction::start_batch(const BatchStart::Question& question) {
   BatchStart start{.leases_held = leases().verify(question.leases, question.owner)};
   if (!start.leases_held) return start;
@@ -47,6 +57,12 @@ BatchStart Transaction::start_batch(const BatchStart::Question& question) {
   start.calls = calls().of_jobs(question.keys_of_calls, question.commands);
   return start;
 }
+
+DeferredFaults Transaction::send_deferred(std::span<const DeferredStatement* const> /*statements*/) {
+  return {.failed = 0};
+}
+
+SqlEffects Store::inspect(std::string_view /*statement*/, bool /*may_connect*/) { return {}; }
 
 CallRecord CallStart::write(Calls& calls, Deadlines& deadlines) const {
   calls.put(earlier);

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "core/clock.hpp"
-#include "core/sql_shape.hpp"
 #include "core/stream_name.hpp"
 #include "ports/applied_versions.hpp"
 #include "ports/audit_trail.hpp"
@@ -73,21 +72,11 @@ struct CallStart {
   CallRecord write(Calls& calls, Deadlines& deadlines) const;
 };
 
-/// A plain statement of a step, which is sent in the transaction that commits the step.
-struct DeferredStatement {
-  std::string text;
-  std::vector<std::string> parameters;
-  std::string table;  ///< that the step writes
-  bool only_inserts = false;
-  std::vector<SqlRow> rows{};  ///< the result that the step has relied on
-};
-
-/// The deferred statements that did not have the expected result, by their indexes.
-struct DeferredFaults {
-  std::vector<std::size_t> changed;
-  std::optional<std::size_t> failed;
-  bool is_about_data = false;  ///< so the same statement may succeed with other parameters
-};
+// ports/step_sql.hpp
+struct DeferredFaults;
+struct DeferredStatement;
+struct SqlEffects;
+struct SqlWrite;
 
 class HistoryStore;
 
@@ -122,6 +111,21 @@ class Transaction {
   }
   /// The step has returned: checks its deferred constraints, and removes what it has left in the session.
   virtual void end_step_sql() {}
+  /// The same where only the framework's writes follow. A later call may throw its errors, the commit at the latest.
+  /// `is_contained`: SqlEffects::is_contained holds for all statements of the step.
+  virtual void end_step_sql_last(bool /*is_contained*/) { end_step_sql(); }
+  /// Like step_sql(), but an SqlError may abort the whole transaction.
+  virtual std::vector<SqlRow> step_sql_without_savepoint(std::string_view statement,
+                                                         std::span<const std::string> parameters) {
+    return step_sql(statement, parameters);
+  }
+  /// Like step_sql(). Nothing, and no effect, if the store rejects the statement's form or lacks the privilege.
+  [[nodiscard]] virtual std::optional<std::vector<SqlRow>> try_step_sql(std::string_view /*statement*/,
+                                                                        std::span<const std::string> /*parameters*/) {
+    return std::nullopt;
+  }
+  /// Takes the table's turn, for which only other callers wait. `against_writers` also makes every writer wait.
+  virtual void lock_table(const SqlWrite& /*write*/, bool /*against_writers*/) {}
   /// Marks the state of the counted resources and of the service's own tables, and returns to the newest mark.
   virtual void savepoint() { sql("SAVEPOINT quadrille_step", {}); }
   virtual void roll_back_to_savepoint() { sql("ROLLBACK TO SAVEPOINT quadrille_step", {}); }
@@ -131,9 +135,7 @@ class Transaction {
     return std::nullopt;
   }
   /// Sends the statements of several steps together, with short time limits. The caller rolls back after a fault.
-  [[nodiscard]] virtual DeferredFaults send_deferred(std::span<const DeferredStatement* const> /*statements*/) {
-    return {.failed = 0};
-  }
+  [[nodiscard]] virtual DeferredFaults send_deferred(std::span<const DeferredStatement* const> statements);
   /// From now on, a statement that waits this long for a lock throws Busy. Zero removes the limit. A limit that the
   /// service has set itself stays.
   virtual void limit_lock_waits(std::chrono::milliseconds /*longest*/) {}
@@ -163,9 +165,8 @@ class Store {
   [[nodiscard]] virtual CallRecord start_call(const CallStart& start);
   /// While the result lives, start_call() does not have to wait for a connection pooler.
   [[nodiscard]] virtual std::shared_ptr<void> prepare_for_calls() { return nullptr; }
-  /// Whether a query or write is plain: it neither changes its session nor depends on which transaction runs it.
-  /// It may take a connection.
-  [[nodiscard]] virtual bool is_plain(const SqlShape& /*statement*/) { return false; }
+  /// With `may_connect`, it may take a connection. A store whose transactions never overlap reports no tables.
+  [[nodiscard]] virtual SqlEffects inspect(std::string_view statement, bool may_connect);
   /// Tells relays in other processes that the outbox has grown. Cheap; coalesced to one signal every few milliseconds.
   virtual void ring() = 0;
   /// Housekeeping that may run at any time, about once an hour: partitions of the inbox made ahead and dropped past

@@ -19,7 +19,8 @@ constexpr Statement write_applied{
     "INSERT INTO quadrille.applied AS a (consumer, category, key, version) "
     "SELECT $1, g.category, g.key, g.version FROM unnest($2::text[], $3::text[], $4::bigint[]) AS g (category, key, "
     "version) ORDER BY 2, 3 "
-    "ON CONFLICT (consumer, category, key) DO UPDATE SET version = greatest(a.version, excluded.version)"};
+    "ON CONFLICT (consumer, category, key) DO UPDATE SET version = greatest(a.version, excluded.version)",
+    Statement::Effect::joins};
 
 }  // namespace
 

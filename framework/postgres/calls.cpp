@@ -40,7 +40,8 @@ constexpr Statement start_calls{"start calls", UPSERT_CALLS
                                 "((c.stage = 1 AND (c.status IN (4, 5) OR c.handed_over OR "
                                 "coalesce(c.first_sent_at, 'epoch') IN ('epoch', excluded.first_sent_at))) OR "
                                 "c.saga_id || ':' || c.name = ANY ($26::text[]))"};
-constexpr Statement put_calls{"store calls", UPSERT_CALLS "(c.stage = 1 OR excluded.stage <> 1)"};
+constexpr Statement put_calls{"store calls", UPSERT_CALLS "(c.stage = 1 OR excluded.stage <> 1)",
+                              Statement::Effect::joins};
 constexpr Statement read_named_calls{
     "read calls",
     "SELECT c.* FROM unnest($1::text[], $2::text[]) WITH ORDINALITY AS g (saga, call, place) CROSS JOIN LATERAL "

@@ -27,7 +27,8 @@ struct Statement {
   /// What it does to others.
   enum class Effect {
     locks,  ///< writes, or takes locks that they wait for
-    reads   ///< reads a snapshot: nobody has to wait until this transaction is over
+    reads,  ///< reads a snapshot: nobody has to wait until this transaction is over
+    joins,  ///< locks, and may be joined with its neighbours: see join_writes()
   };
 
   const char* name;

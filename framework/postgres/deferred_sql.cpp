@@ -13,15 +13,21 @@ constexpr Statement reserve_to_insert{"wait for the steps that change rows of a 
 DeferredFaults send_deferred(Session& session, PlainStatements& plain,
                              std::span<const DeferredStatement* const> statements) {
   // Batches take turns on a table whose rows they change, because they lock those rows in no common order.
+  const auto only_inserts = [&](std::size_t i) { return statements[i]->write.kind == SqlWrite::Kind::inserts; };
   std::map<std::string, std::size_t> tables;  // with the statement that needs the strongest lock
-  for (std::size_t i = 0; i < statements.size(); ++i)
-    if (auto& index = tables.try_emplace(statements[i]->table, i).first->second; !statements[i]->only_inserts)
-      index = i;
+  std::map<std::string, std::size_t> turns;
+  for (std::size_t i = 0; i < statements.size(); ++i) {
+    if (auto& index = tables.try_emplace(statements[i]->write.table, i).first->second; !only_inserts(i)) index = i;
+    if (statements[i]->takes_turn) turns.emplace(statements[i]->write.table, i);
+  }
   std::vector<Command> commands{{.text = session.setup().before_deferred, .recurs = true}};
   std::vector<std::size_t> origins{0};
   for (const auto& [table, index] : tables) {
-    commands.push_back(
-        {.statement = statements[index]->only_inserts ? &reserve_to_insert : &reserve_alone, .parameters = {table}});
+    commands.push_back({.statement = only_inserts(index) ? &reserve_to_insert : &reserve_alone, .parameters = {table}});
+    origins.push_back(index);
+  }
+  for (const auto& [table, index] : turns) {
+    commands.push_back({.statement = &take_turn, .parameters = {table}});
     origins.push_back(index);
   }
   DeferredFaults faults;
@@ -49,7 +55,7 @@ DeferredFaults send_deferred(Session& session, PlainStatements& plain,
     }
     const auto time = std::chrono::steady_clock::now() - sent;
     if (time < std::chrono::milliseconds(190 + 10 * (end - begin))) continue;
-    for (auto i = begin; i < end; ++i) plain.suspend(statements[i]->table, 10 * time);
+    for (auto i = begin; i < end; ++i) plain.suspend(statements[i]->write.table, 10 * time);
     if (!faults.failed && end < statements.size()) faults.failed = begin;
   }
   return faults;

@@ -1,10 +1,14 @@
 #pragma once
 
-#include "ports/store.hpp"
+#include "ports/step_sql.hpp"
 #include "postgres/plain_statements.hpp"
 #include "postgres/session.hpp"
 
 namespace quadrille::postgres {
+
+/// See Transaction::lock_table().
+inline constexpr Statement take_turn{"wait for the other steps that read and then write a table",
+                                     "SELECT pg_catalog.pg_advisory_xact_lock(pg_catalog.hashtextextended($1, 2))"};
 
 /// See Transaction::send_deferred().
 [[nodiscard]] DeferredFaults send_deferred(Session& session, PlainStatements& plain,

@@ -69,7 +69,8 @@ constexpr Statement append_events{"append events",
 
 constexpr Statement append_or_fail{"append events at commit",
                                    "SELECT p.position, " TIME_OF_TRANSACTION
-                                   " FROM unnest(quadrille.append_or_fail(" COLUMNS_OF_EVENTS ")) AS p (position)"};
+                                   " FROM unnest(quadrille.append_or_fail(" COLUMNS_OF_EVENTS ")) AS p (position)",
+    Statement::Effect::joins};
 
 constexpr Statement find_settled{"find the position up to which all events are committed",
                                  "SELECT quadrille.settled_position()", Statement::Effect::reads};

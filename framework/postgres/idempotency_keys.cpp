@@ -21,7 +21,8 @@ constexpr Statement write_responses{
     "FROM unnest($2::text[], $3::text[], $4::text[], $5::bigint[], $6::text[]) AS g "
     "ON CONFLICT (scope, key) DO UPDATE SET status = excluded.status, response = excluded.response, "
     "expires_at = excluded.expires_at, "
-    "request_hash = CASE WHEN k.expires_at <= clock_timestamp() THEN excluded.request_hash END"};
+    "request_hash = CASE WHEN k.expires_at <= clock_timestamp() THEN excluded.request_hash END",
+    Statement::Effect::joins};
 
 }  // namespace
 

@@ -4,6 +4,7 @@
 #include "postgres/array_text.hpp"
 #include "postgres/batch_start.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <set>
 #include <utility>
@@ -20,7 +21,8 @@ constexpr Statement claim_messages{
 
 constexpr Statement claim_new_messages{
     "claim messages at commit",
-    "INSERT INTO quadrille.inbox (consumer, message_id, day) SELECT $1, unnest($2::text[]), unnest($3::text[]::date[])"};
+    "INSERT INTO quadrille.inbox (consumer, message_id, day) SELECT $1, unnest($2::text[]), unnest($3::text[]::date[])",
+    Statement::Effect::joins};
 
 constexpr Statement find_claimed{
     "find claimed messages",
@@ -64,6 +66,14 @@ std::set<std::string> PostgresInbox::claimed(std::string_view consumer, std::spa
 }
 
 void PostgresInbox::claim_last(std::string_view consumer, std::span<const Key> keys) {
+  // The claim of an event that retention has expired inserts nothing, and raises no error.
+  const auto may_be_expired = [limit = std::chrono::system_clock::now() - std::chrono::days(5)](const Key& key) {
+    return key.recorded_at < limit;
+  };
+  if (std::ranges::any_of(keys, may_be_expired)) {
+    if (std::ranges::count(claim(consumer, keys), false) > 0) throw Contention("a message has been handled before");
+    return;
+  }
   if (!keys.empty()) session_.later(claim_new_messages, ask_claims(consumer, keys).parameters);
 }
 

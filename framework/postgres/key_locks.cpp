@@ -35,6 +35,13 @@ constexpr Statement write_attempts{
 constexpr Statement delete_attempts{"end attempts",
                                     "DELETE FROM quadrille.attempts WHERE key = ANY ($1::text[]) AND owner = $2"};
 
+// The cast fails unless all rows are found.
+constexpr Statement delete_own_attempts{
+    "end the step's attempt",
+    "WITH ended AS (DELETE FROM quadrille.attempts WHERE key = ANY ($1::text[]) AND owner = $2 AND starts > 0 "
+    "RETURNING key) SELECT (CASE count(*) WHEN cardinality($1::text[]) THEN '0' ELSE "
+    "'another instance has taken over the key of this step' END)::integer FROM ended"};
+
 constexpr Statement share_blame_of_attempts{
     "share the blame for a crash",
     "UPDATE quadrille.attempts SET blame = 3 WHERE key = ANY "
@@ -94,6 +101,12 @@ void PostgresKeyLocks::end(std::span<const Attempt> attempts) {
   std::map<std::string, BinaryArray> by_owner;
   for (const auto& attempt : attempts) by_owner[attempt.owner].add(attempt.key);
   for (const auto& [owner, keys] : by_owner) session_.later(delete_attempts, {keys, owner});
+}
+
+void PostgresKeyLocks::end_or_fail(std::span<const Attempt> attempts) {
+  BinaryArray keys;
+  for (const auto& attempt : attempts) keys.add(attempt.key);
+  if (!attempts.empty()) session_.later(delete_own_attempts, {keys, attempts.front().owner});
 }
 
 void PostgresKeyLocks::blame(const std::string& owner, const std::string& job) {

@@ -24,34 +24,55 @@ WITH RECURSIVE functions AS (
   UNION ALL SELECT inhparent, inhrelid, false FROM pg_catalog.pg_inherits
   UNION ALL SELECT confrelid, conrelid, false FROM pg_catalog.pg_constraint
     WHERE confdeltype IN ('c', 'n', 'd') OR confupdtype IN ('c', 'n', 'd')
-), special (id, for_queries) AS (
-  SELECT oid, true FROM functions WHERE oid >= 16384
-  UNION SELECT oid, true FROM pg_catalog.pg_class
+), special (id, reason) AS (
+  SELECT oid, 2 FROM functions WHERE oid >= 16384
+  UNION SELECT oid, 2 FROM pg_catalog.pg_class
     WHERE relkind = 'f' OR (relnamespace = 'quadrille'::regnamespace AND relname IN ('quantities', 'holds'))
-  UNION SELECT ev_class, false FROM pg_catalog.pg_rewrite WHERE ev_type <> '1'
+  UNION SELECT ev_class, 1 FROM pg_catalog.pg_rewrite WHERE ev_type <> '1'
   -- A trigger that only assigns columns, such as the time of a change, has no effect on the session.
-  UNION SELECT tgrelid, false FROM pg_catalog.pg_trigger JOIN pg_catalog.pg_proc p ON p.oid = tgfoid
+  UNION SELECT tgrelid, (tgdeferrable OR tgqual IS NOT NULL OR lanname <> 'plpgsql' OR
+                         p.pronamespace = 'quadrille'::regnamespace)::integer
+    FROM pg_catalog.pg_trigger JOIN pg_catalog.pg_proc p ON p.oid = tgfoid JOIN pg_catalog.pg_language l ON l.oid = prolang
     WHERE tgdeferrable OR NOT (tgisinternal OR
       prosrc ~* '^\s*begin(\s*new\.\w+\s*:?=([\w\s.+]|\m(now|clock_timestamp)\(\))+;)+\s*return\s+new\s*;\s*end[\s;]*$')
-  UNION SELECT relation, for_queries AND by_queries FROM special JOIN uses ON used = id
+  UNION SELECT relation, CASE WHEN reason = 2 AND by_queries THEN 2 ELSE 1 END FROM special JOIN uses ON used = id
 )
-SELECT proname, true FROM functions
-UNION ALL SELECT relname, for_queries FROM special JOIN pg_catalog.pg_class ON oid = id
+SELECT proname, 2 FROM functions
+UNION ALL SELECT relname, reason FROM special JOIN pg_catalog.pg_class ON oid = id
   WHERE relnamespace <> 'quadrille'::regnamespace OR pg_catalog.pg_table_is_visible(oid)
-UNION ALL SELECT 'quadrille', true)";
+UNION ALL SELECT 'quadrille', 2)";
 
 }  // namespace
 
-bool PlainStatements::contains(const SqlShape& statement) {
-  if (statement.kind == SqlShape::Kind::other) return false;
-  refresh();
-  const std::scoped_lock lock(mutex_);
+SqlEffects PlainStatements::inspect(std::string_view statement, bool may_connect) {
+  if (may_connect) refresh();
+  std::unique_lock lock(mutex_);
+  const auto uses = uses_;
+  lock.unlock();
+  std::vector<const SqlShape*> bodies;
+  auto effects = uses->effects_of(statement, bodies);
+  const auto& shape = effects.shape;
+  const bool writes = shape.kind == SqlShape::Kind::write || shape.only_confirms;
+  lock.lock();
+  if (!names_) {
+    effects.may_see_resources = true;
+    return effects;
+  }
+  const auto lacks = [&names = *names_](const SqlShape& text, Reason reason) {
+    return std::ranges::none_of(text.names, [&](const std::string& word) {
+      const auto name = names.find(word);
+      return name != names.end() && name->second >= reason;
+    });
+  };
   std::erase_if(suspended_, [](const auto& table) { return table.second <= std::chrono::steady_clock::now(); });
-  return names_ && (statement.writes.empty() || !suspended_.contains(statement.writes.front().table)) &&
-         std::ranges::none_of(statement.names, [&, &names = *names_](const std::string& word) {
-           const auto name = names.find(word);
-           return name != names.end() && (name->second || statement.kind == SqlShape::Kind::write);
-         });
+  effects.is_plain = writes ? lacks(shape, Reason::trigger) && !suspended_.contains(shape.writes.front().table)
+                            : shape.kind == SqlShape::Kind::query && lacks(shape, Reason::queries);
+  bodies.push_back(&shape);
+  effects.is_contained =
+      (shape.returns_rows || !shape.writes.empty()) && std::ranges::all_of(bodies, [&](const auto* text) {
+        return !text->may_change_session && lacks(*text, Reason::writes);
+      });
+  return effects;
 }
 
 void PlainStatements::suspend(const std::string& table, std::chrono::nanoseconds time) {
@@ -64,17 +85,23 @@ void PlainStatements::refresh() {
   const std::scoped_lock alone(refreshing_);
   if (std::chrono::steady_clock::now() < next_reading_) return;
   std::optional<Names> found;
+  std::shared_ptr<const TableUses> uses;
   try {
-    const auto answers =
-        Session(pool_).run_all({{.text = "SET LOCAL enable_seqscan = on"}, {.text = names_with_effects}});
+    const auto answers = Session(pool_).run_all(
+        {{.text = "SET LOCAL enable_seqscan = on"}, {.text = names_with_effects}, {.text = TableUses::query}});
+    uses = std::make_shared<TableUses>(answers[2]);
     auto& names = found.emplace();
-    for (std::size_t i = 0; i < answers[1].size(); ++i) names[answers[1].text(i, 0)] |= answers[1].truth(i, 1);
+    for (std::size_t i = 0; i < answers[1].size(); ++i) {
+      auto& reason = names[answers[1].text(i, 0)];
+      reason = std::max(reason, static_cast<Reason>(answers[1].number(i, 1)));
+    }
   } catch (const Error&) {
     found.reset();  // a step's own transaction is right for every statement
   }
   next_reading_ = std::chrono::steady_clock::now() + lifetime;
   const std::scoped_lock lock(mutex_);
   names_ = std::move(found);
+  if (uses) uses_ = std::move(uses);
 }
 
 }  // namespace quadrille::postgres

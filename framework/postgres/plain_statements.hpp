@@ -1,24 +1,29 @@
 #pragma once
 
-#include "core/sql_shape.hpp"
 #include "postgres/pool.hpp"
+#include "postgres/table_uses.hpp"
 
 #include <unordered_map>
 
 namespace quadrille::postgres {
 
-/// Tells from the database's catalog which statements are plain; see Store::is_plain(). Thread-safe.
+/// Tells from the database's catalog which statements are plain; see Store::inspect(). Thread-safe.
 class PlainStatements {
  public:
   explicit PlainStatements(Pool& pool) : pool_(pool) {}
-  /// Takes a connection every few seconds, to notice migrations.
-  [[nodiscard]] bool contains(const SqlShape& statement);
+  /// With `may_connect`, it takes a connection every few seconds, to notice migrations.
+  [[nodiscard]] SqlEffects inspect(std::string_view statement, bool may_connect);
   /// For that long, no write of this table is plain.
   void suspend(const std::string& table, std::chrono::nanoseconds time);
 
  private:
-  /// The words that a plain statement does not have. True: not even a query.
-  using Names = std::unordered_map<std::string, bool>;
+  /// Why a plain statement does not have a name. Each reason includes those before it.
+  enum class Reason : std::uint8_t {
+    trigger,  ///< writes run a trigger whose body tells what it does
+    writes,   ///< writes have other effects
+    queries,  ///< even queries have
+  };
+  using Names = std::unordered_map<std::string, Reason>;
   void refresh();
 
   Pool& pool_;
@@ -26,6 +31,7 @@ class PlainStatements {
   std::chrono::steady_clock::time_point next_reading_;
   std::mutex mutex_;
   std::optional<Names> names_;
+  std::shared_ptr<const TableUses> uses_ = std::make_shared<TableUses>();
   std::map<std::string, std::chrono::steady_clock::time_point> suspended_;
 };
 

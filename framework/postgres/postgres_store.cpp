@@ -94,7 +94,26 @@ class PostgresTransaction final : public Transaction {
     return as_fault_of_step([&] { return step_sql_.run(statement, parameters); }, statement);
   }
   void end_step_sql() override {
-    as_fault_of_step([this] { step_sql_.end(); });
+    as_fault_of_step([this] { step_sql_.end(Session::StepEnd::now); });
+  }
+  void end_step_sql_last(bool is_contained) override {
+    step_sql_.end(is_contained ? Session::StepEnd::contained : Session::StepEnd::last);
+  }
+  std::vector<SqlRow> step_sql_without_savepoint(std::string_view statement,
+                                                 std::span<const std::string> parameters) override {
+    if (!step_sql_.has_statements()) return step_sql(statement, parameters);
+    return as_fault_of_step([&] { return step_sql_.run(statement, parameters, false); }, statement);
+  }
+  [[nodiscard]] std::optional<std::vector<SqlRow>> try_step_sql(std::string_view statement,
+                                                                std::span<const std::string> parameters) override {
+    if (!step_sql_.has_statements()) quantities_.remember_changes();
+    return step_sql_.try_to_run(statement, parameters);
+  }
+  void lock_table(const SqlWrite& write, bool against_writers) override {
+    step_sql(take_turn.text, std::span(&write.table, 1));
+    // A role that may update only some columns cannot lock the table, but it can lock each row.
+    if (against_writers && !try_step_sql("LOCK TABLE " + write.name + " IN SHARE ROW EXCLUSIVE MODE", {}))
+      static_cast<void>(try_step_sql("SELECT count(*) FROM (SELECT FROM " + write.name + " FOR NO KEY UPDATE) AS t", {}));
   }
   [[nodiscard]] std::optional<std::vector<SqlRow>> query_alone(std::string_view statement,
                                                                std::span<const std::string> parameters) override {
@@ -170,8 +189,8 @@ class PostgresStore final : public Store {
   [[nodiscard]] std::shared_ptr<void> prepare_for_calls() override {
     return is_behind_pooler_ ? starter_.keep_connection() : nullptr;
   }
-  [[nodiscard]] bool is_plain(const SqlShape& statement) override {
-    return plain_.contains(statement);
+  [[nodiscard]] SqlEffects inspect(std::string_view statement, bool may_connect) override {
+    return plain_.inspect(statement, may_connect);
   }
   void ring() override { bell_.ring(); }
   bool await_ring(std::chrono::milliseconds longest) override {

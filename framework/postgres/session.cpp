@@ -10,10 +10,9 @@ namespace quadrille::postgres {
 namespace {
 
 constexpr Statement commit_transaction{"commit", "COMMIT"};
-constexpr Statement limit_locks{"set the lock timeout",
-                                "SELECT set_config('lock_timeout', $1, true) WHERE "
-                                "current_setting('lock_timeout')::interval = $2::interval",
-                                Statement::Effect::reads};
+constexpr const char* limit_locks =
+    ", CASE WHEN pg_catalog.current_setting('lock_timeout')::interval = $2::interval THEN "
+    "pg_catalog.set_config('lock_timeout', $1, true) END";
 constexpr Statement check_deferred{"check the step's deferred constraints", "SET CONSTRAINTS ALL IMMEDIATE"};
 constexpr Statement take_own_role{"leave the step's role",
                                   "SELECT pg_catalog.set_config('quadrille.step_role', current_setting('role'), true), "
@@ -28,7 +27,7 @@ const Command roll_back_transaction{.text = "ROLLBACK"};
 
 /// Of a statement of the service nobody knows.
 bool locks(const Command& command) {
-  return command.statement == nullptr || command.statement->effect == Statement::Effect::locks;
+  return command.statement == nullptr || command.statement->effect != Statement::Effect::reads;
 }
 
 }  // namespace
@@ -63,7 +62,7 @@ Rows Session::run_once(std::string_view text, std::span<const std::string> param
 
 std::vector<Rows> Session::run_all(std::vector<Command> commands) {
   const auto asked = commands.size();
-  const bool interrupts_step = connection_ && is_in_step_ && std::ranges::all_of(commands, [](const Command& command) {
+  const bool interrupts_step = connection_ && is_in_step_ && step_end_.empty() && std::ranges::all_of(commands, [](const Command& command) {
                                  return command.statement != nullptr;
                                });
   auto answers = interrupts_step ? run_in_own_role(std::move(commands)) : exchange(std::move(commands));
@@ -86,16 +85,24 @@ void Session::later(const Statement& statement, ParameterList parameters, Answer
   waiting_.push_back({{.statement = &statement, .parameters = std::move(parameters)}, std::move(answered)});
 }
 
-void Session::end_step() {
-  if (!connection_) return;  // a caller's session is its own
-  exchange({{.statement = &check_deferred, .of_step = true},
-            {.statement = &defer_again},
-            {.statement = &close_cursors},
-            {.statement = &drop_temporary},
-            connection_->setup().has_pooler ? Command{.text = "SELECT"} : Command{.statement = &reset_settings},
-            {.text = connection_->setup().restore, .recurs = true}});
+void Session::end_step(StepEnd how) {
+  is_in_step_ &= how != StepEnd::contained;
+  if (!connection_ || how == StepEnd::contained) return;  // a caller's session is its own
+  step_end_ = {{.statement = &check_deferred, .of_step = true},
+               {.statement = &defer_again},
+               {.statement = &close_cursors},
+               {.statement = &drop_temporary}};
+  if (!setup().has_pooler) step_end_.push_back({.statement = &reset_settings});
+  step_end_.push_back({.text = setup().restore, .recurs = true});
+  if (how == StepEnd::now) exchange({});
+}
+
+void Session::start_over() {
+  if (!connection_) throw Error(Disposition::retry, "PostgreSQL: the transaction has lost its connection");
+  auto commands = connection_->begin_commands();
+  commands.front() = {.text = "ROLLBACK AND CHAIN"};
+  static_cast<void>(send(commands));
   is_tuned_ = true;
-  is_in_step_ = false;
   server_lock_timeout_ = {};
 }
 
@@ -136,32 +143,37 @@ std::vector<Rows> Session::exchange(std::vector<Command> commands) {
     throw Error(Disposition::retry, "PostgreSQL: the transaction has lost its connection");
   std::vector<Command> all;
   if (!begun_) all = connection_->begin_commands();
-  const auto set_lock_timeout = [&](std::chrono::milliseconds timeout) {
+  const auto apply_settings = [&](bool is_tuned, std::chrono::milliseconds timeout) {
     const auto text = [](std::chrono::milliseconds time) { return std::to_string(time.count()) + "ms"; };
-    if (const auto before = std::exchange(server_lock_timeout_, timeout); before != timeout)
-      all.push_back({.statement = &limit_locks, .parameters = {text(timeout), text(before)}});
+    Command command{.text = "SELECT 1", .recurs = true};
+    const bool tunes = connection_ && std::exchange(is_tuned_, is_tuned) != is_tuned;
+    if (tunes) command.text = is_tuned ? setup().tune : setup().untune;
+    if (const auto before = std::exchange(server_lock_timeout_, timeout); before != timeout) {
+      command.text += limit_locks;
+      command.parameters = {text(timeout), text(before)};
+    }
+    if (tunes || !command.parameters.empty()) all.push_back(std::move(command));
   };
-  const auto tune = [&](bool on) {
-    if (connection_ && std::exchange(is_tuned_, on) != on)
-      all.push_back({.text = on ? connection_->setup().tune : connection_->setup().untune, .recurs = true});
-  };
-  if (!waiting_.empty()) {
-    set_lock_timeout({});
-    tune(true);
+  const bool ends_step = !step_end_.empty();
+  if (ends_step) {
+    if (is_in_step_) apply_settings(false, server_lock_timeout_);  // for its deferred triggers
+    std::ranges::move(std::exchange(step_end_, {}), std::back_inserter(all));
+    is_tuned_ = true;
+    server_lock_timeout_ = {};
   }
+  if (!waiting_.empty()) apply_settings(true, {});
   const auto first = all.size();
   auto waiting = std::exchange(waiting_, {});
+  if (connection_) join_writes(waiting);
   for (auto& later : waiting) all.push_back(std::move(later.command));
-  set_lock_timeout(lock_timeout_);
-  is_in_step_ |= std::ranges::any_of(commands, &Command::of_step);
+  const bool is_of_step = std::ranges::any_of(commands, &Command::of_step);
+  is_in_step_ |= is_of_step;
   // Other text, such as a rollback to a savepoint, must also run in a failed transaction.
-  if (std::ranges::any_of(commands, &Command::of_step))
-    tune(false);
-  else if (!commands.empty() && commands.front().statement != nullptr)
-    tune(true);
+  if (!commands.empty()) apply_settings(!is_of_step && (is_tuned_ || commands.front().statement != nullptr), lock_timeout_);
   std::ranges::move(commands, std::back_inserter(all));
   locked_ = locked_ || std::ranges::any_of(all, locks);
   auto answers = caller_ ? caller_->exchange(all) : send(all);
+  is_in_step_ &= !ends_step;
   for (std::size_t i = 0; i < waiting.size(); ++i)
     if (waiting[i].answered) waiting[i].answered(answers[first + i]);
   return answers;

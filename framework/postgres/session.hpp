@@ -2,6 +2,7 @@
 
 #include "core/clock.hpp"
 #include "postgres/caller_transaction.hpp"
+#include "postgres/joined_writes.hpp"
 #include "postgres/pool.hpp"
 
 #include <cstdint>
@@ -35,14 +36,22 @@ class Session {
   Rows run_once(std::string_view text, std::span<const std::string> parameters);
   /// All in one way to the server and back; the answers in their order.
   std::vector<Rows> run_all(std::vector<Command> commands);
-  using Answered = std::function<void(const Rows&)>;
+  using Answered = decltype(LaterCommand::answered);
   /// One whose answer nobody waits for: carried out with whatever comes next, the commit at the latest, which then
   /// throws what it would have thrown.
   void later(const Statement& statement, ParameterList parameters, Answered answered = {});
   /// For the statements that are run from now on, but not for those of later(). See Transaction::limit_lock_waits().
   void limit_lock_waits(std::chrono::milliseconds longest) { lock_timeout_ = longest; }
+  enum class StepEnd : std::uint8_t {
+    now,
+    last,       ///< only the framework's statements follow, and the end is sent with the first of them
+    contained,  ///< the same, and the step has left nothing behind
+  };
   /// Runs the deferred triggers under the step's settings, and then drops its settings, cursors and temporary tables.
-  void end_step();
+  void end_step(StepEnd how);
+  [[nodiscard]] bool is_unused() const { return !begun_ && waiting_.empty(); }
+  /// Undoes all statements so far, and keeps the connection.
+  void start_over();
   /// The step's statements have left nothing behind, so the rollback needs no clean-up and nobody waits for it.
   void note_only_read() { is_in_step_ = locked_ = false; }
   /// Not for a caller's transaction.
@@ -65,11 +74,8 @@ class Session {
   std::unique_ptr<CallerTransaction> caller_;  ///< in place of pool and connection
   Pool* pool_ = nullptr;
   ConnectionPtr connection_;
-  struct Later {
-    Command command;
-    Answered answered;
-  };
-  std::vector<Later> waiting_;
+  std::vector<Command> step_end_;  ///< not sent yet
+  std::vector<LaterCommand> waiting_;
   std::chrono::milliseconds lock_timeout_{0};
   std::chrono::milliseconds server_lock_timeout_{0};
   bool is_in_step_ = false;

@@ -32,16 +32,15 @@ std::optional<std::vector<SqlRow>> StepSql::query_alone(std::string_view stateme
   return answers[0].to_sql_rows();
 }
 
-std::vector<SqlRow> StepSql::run(std::string_view statement, std::span<const std::string> parameters) {
+std::vector<SqlRow> StepSql::run(std::string_view statement, std::span<const std::string> parameters, bool recovers) {
   try {
     std::vector<SqlRow> rows;
+    Command command{
+        .text = std::string(statement), .parameters = {parameters.begin(), parameters.end()}, .of_step = true};
     if (const auto kind = control_of(statement); kind != SqlControl::none)
       control(kind, statement);
     else
-      rows =
-          run_recoverably(
-              {.text = std::string(statement), .parameters = {parameters.begin(), parameters.end()}, .of_step = true})
-              .to_sql_rows();
+      rows = (recovers ? run_recoverably(std::move(command)) : session_.run(std::move(command))).to_sql_rows();
     failure_ = nullptr;
     return rows;
   } catch (const SqlError&) {
@@ -53,20 +52,43 @@ std::vector<SqlRow> StepSql::run(std::string_view statement, std::span<const std
   }
 }
 
-Rows StepSql::run_recoverably(Command command) {
+std::optional<std::vector<SqlRow>> StepSql::try_to_run(std::string_view statement,
+                                                       std::span<const std::string> parameters) try {
+  Command command{
+      .text = std::string(statement), .parameters = {parameters.begin(), parameters.end()}, .of_step = true};
+  return run_recoverably(std::move(command), true).to_sql_rows();
+} catch (const SqlError&) {
+  throw;
+} catch (const Error& error) {
+  if (error.disposition() == Disposition::stop) return std::nullopt;
+  if (!failure_) failure_ = std::current_exception();
+  throw;
+}
+
+Rows StepSql::run_recoverably(Command command, bool any_rejection) {
   const bool is_first = !std::exchange(has_first_savepoint_, true);
+  if (is_first) begins_transaction_ = session_.is_unused();
   try {
+    if (is_first && begins_transaction_) return session_.run(std::move(command));
     if (is_first) return std::move(session_.run_all({{.statement = &mark_step}, std::move(command)})[1]);
     return std::move(
         session_.run_all({{.statement = &mark_statement}, std::move(command), {.statement = &keep_statement}})[1]);
-  } catch (const SqlError&) {
+  } catch (const Error& error) {
+    if (dynamic_cast<const SqlError*>(&error) == nullptr &&
+        !(any_rejection && error.disposition() == Disposition::stop))
+      throw;
     if (is_first)
-      session_.run({.text = std::string(detail::undo_sql_statement)});
+      roll_back_step();
     else
       session_.run_all({{.text = "ROLLBACK TO quadrille_statement"}, {.statement = &keep_statement}});
     failure_ = nullptr;
     throw;
   }
+}
+
+void StepSql::roll_back_step() {
+  if (begins_transaction_) return session_.start_over();
+  session_.run({.text = std::string(detail::undo_sql_statement), .of_step = true});
 }
 
 void StepSql::control(SqlControl kind, std::string_view statement) {
@@ -77,7 +99,10 @@ void StepSql::control(SqlControl kind, std::string_view statement) {
                     "use a savepoint",
                 ReasonClass::technical);
   const auto send = [this](std::string_view text) { session_.run({.text = std::string(text), .of_step = true}); };
-  if (!std::exchange(has_first_savepoint_, true)) session_.run(mark_step);
+  if (!std::exchange(has_first_savepoint_, true)) {
+    begins_transaction_ = false;
+    session_.run(mark_step);
+  }
   const bool undoes = kind == SqlControl::rollback || kind == SqlControl::rollback_to;
   if (!undoes && (has_begun_ || kind == SqlControl::release)) require_intact_block();
   if (kind != SqlControl::prepare) has_failed_block_ = false;
@@ -102,18 +127,18 @@ void StepSql::require_intact_block() const {
 bool StepSql::undo() {
   if (failure_) std::rethrow_exception(failure_);
   if (!has_first_savepoint_) return false;
-  session_.run({.text = std::string(detail::undo_sql_statement), .of_step = true});
+  roll_back_step();
   has_begun_ = has_failed_block_ = false;
   return true;
 }
 
-void StepSql::end() {
+void StepSql::end(Session::StepEnd how) {
   const bool has_savepoint = std::exchange(has_first_savepoint_, false);
   if (std::exchange(has_begun_, false)) require_intact_block();
   has_failed_block_ = false;
   if (failure_) std::rethrow_exception(std::exchange(failure_, nullptr));
-  if (has_savepoint) session_.later(keep_step, {});
-  session_.end_step();
+  if (has_savepoint && !begins_transaction_ && how == Session::StepEnd::now) session_.later(keep_step, {});
+  session_.end_step(how);
 }
 
 }  // namespace quadrille::postgres

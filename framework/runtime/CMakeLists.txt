@@ -55,10 +55,12 @@ quadrille_library(runtime
     fencing/gate.cpp
     engine/job.cpp
     engine/key_guard.cpp
+    engine/read_guard.cpp
     engine/scheduler.cpp
     engine/step_profiles.cpp
     engine/step_run.cpp
     engine/step_session.cpp
+    engine/step_statements.cpp
     engine/step_transaction.cpp
     engine/timer_retry.cpp
     engine/watchdog.cpp

@@ -16,6 +16,8 @@ enum class Counter {
   steps_done,            ///< step, event
   step_retries,          ///< reason
   step_timeouts,         ///< step
+  step_reruns,           ///< step, reason
+  own_transactions,      ///< step, reason
   messages_parked,       ///< reason
   messages_resumed,      ///< how
   inbox_duplicates,      //

@@ -7,8 +7,9 @@
 namespace quadrille {
 
 /// The participant's log, as Step::log() returns it. Each function joins its arguments with `operator<<` into one line,
-/// and adds the ids of the saga, the step, its trigger and the trace. The line is written at once, also if the step
-/// fails later, and again in each attempt. Log no secrets and no personal data, because erasure cannot reach a log.
+/// and adds the ids of the saga, the step, its trigger and the trace. The line is written once the attempt has
+/// succeeded, failed, crashed or hangs, and not for a run that is discarded.
+/// Log no secrets and no personal data, because erasure cannot reach a log.
 ///
 ///     step.log().info("charged ", order.cents(), " cents");
 class StepLog {

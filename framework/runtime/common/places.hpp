@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
@@ -25,15 +26,20 @@ class Places {
   /// A place until it is destroyed. Null where none becomes free in time.
   [[nodiscard]] Place take(std::chrono::milliseconds longest) {
     std::unique_lock lock(mutex_);
-    if (!left_.wait_for(lock, longest, [this] { return free_ > 0; })) return nullptr;
+    ++waiting_;
+    const bool is_free = left_.wait_for(lock, longest, [this] { return free_ > 0; });
+    --waiting_;
+    if (!is_free) return nullptr;
     --free_;
     return Place(this);
   }
+  [[nodiscard]] int waiting() const { return waiting_; }
 
  private:
   std::mutex mutex_;
   std::condition_variable left_;
   std::ptrdiff_t free_;
+  std::atomic<int> waiting_ = 0;
 };
 
 }  // namespace quadrille::runtime

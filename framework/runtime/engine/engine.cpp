@@ -86,6 +86,8 @@ void Engine::start_batch() {
   if (settings_.drive == Drive::steps || is_batch_posted_ || phase_ == Phase::aborting || batches_.size() > 1) return;
   const auto now = context_.clock.steady();
   if (!batches_.empty() && now < batches_.front() + tuning_.second_batch_after) return;
+  const int backlog = environment_.sql_connections.waiting() + environment_.slow_connections.waiting();
+  if (now < pause_until_ && backlog > 2 * environment_.step_connections) return;
   if (!scheduler_.needs_batch(settings_.batch, now)) return saturating_.clear();  // the watchdog asks again
   is_batch_posted_ = true;
   workers_->post([this] { run_batch(); });
@@ -112,6 +114,7 @@ bool Engine::run_batch(const std::string& only_key) {
   transact(jobs, nullptr);
   lock.lock();
   batches_.erase(batch);
+  pause_until_ = jobs.size() < settings_.batch ? now + tuning_.backlog_pause : now;
   changed_.notify_all();
   start_batch();
   return true;
@@ -131,19 +134,21 @@ void Engine::transact(std::span<const JobPtr> jobs, std::shared_ptr<StepSession:
   };
   StepTransaction::Result result;
   do {
-    StepTransaction transaction(environment_, rest, own != nullptr);
+    StepTransaction transaction(environment_, rest, own.get());
     result = {};
     try {
       result = transaction.run(*(own ? std::move(own->transaction) : context_.store.begin()), workers);
     } catch (const VersionConflict&) {
       metrics.add(telemetry::Counter::version_conflicts);
       for (const auto& job : rest)
-        if (job->state.decision) job->discard_result();
+        if (job->state.decision) job->run_again(Rerun::outdated);
     } catch (const std::exception&) {
-      note_error(rest, transaction.reached_commit());
+      if (!own || !own->is_optimistic) note_error(rest, transaction.reached_commit());
     }
   } while (!own && !result.outdated.empty());
-  if (std::exchange(own, nullptr) && !result.committed && !jobs.front()->state.failure) jobs.front()->discard_result();
+  if (const auto& job = jobs.front();
+      std::exchange(own, nullptr) && !result.committed && job->state.decision && !job->state.failure)
+    job->run_again(Rerun::commit_failed);
   store_answers(decided);
   if (result.committed) {
     context_.publish(std::move(result.recorded));
@@ -155,7 +160,7 @@ void Engine::transact(std::span<const JobPtr> jobs, std::shared_ptr<StepSession:
   std::vector<JobPtr> loaded;
   std::vector<JobPtr> others;
   for (const auto& job : jobs)
-    if (!with_workers.contains(job)) (job->stage == Stage::running ? loaded : others).push_back(job);
+    if (!with_workers.contains(job)) (job->stage() == Stage::running ? loaded : others).push_back(job);
   settle(others);
   launch(std::move(late));
   launch(chains_of(loaded));
@@ -186,7 +191,7 @@ void Engine::note_error(std::span<const JobPtr> jobs, bool at_commit) {
     auto& state = job->state;
     shown = job->shown(std::move(shown));
     durable |= job->source.traits.durable;
-    state.failed_commits += at_commit && job->stage != Stage::loading ? 1 : 0;
+    state.failed_commits += at_commit && !job->is_loading() ? 1 : 0;
     ++state.delays;
     state.not_before = now + delay;
     const bool others_may_be_at_fault = failure.kind == Failure::Kind::contention || (at_commit && jobs.size() > 1);
@@ -211,7 +216,7 @@ void Engine::settle(std::span<const JobPtr> jobs) {
   bool has_committed = false;
   for (const auto& job : jobs) {
     auto& state = job->state;
-    has_committed |= job->stage == Stage::done;
+    has_committed |= job->stage() == Stage::done;
     if (state.is_blocked)
       state.not_before = context_.clock.steady() +
                          (job->source.traits.durable ? while_blocked : while_caller_waits).delay(++state.delays);
@@ -223,12 +228,20 @@ void Engine::settle(std::span<const JobPtr> jobs) {
       phase_ = std::max(phase_, Phase::stopping);
     }
     if (state.cancelled) job->cancelled();
-    job->stage = job->stage == Stage::done || (state.cancelled && !state.has_attempt) ? Stage::done : Stage::queued;
-    if (job->stage == Stage::done) finished.push_back(job);
+    if (state.cancelled && state.failure) job->write_log();
+    if (job->stage() != Stage::done) job->enter(state.cancelled && !state.has_attempt ? Stage::done : Stage::queued);
+    if (job->stage() == Stage::done) finished.push_back(job);
   }
   notify_sources(std::move(finished));
   const std::scoped_lock lock(mutex_);
-  for (const auto& job : jobs) report_restart_delay(*job);
+  for (const auto& job : jobs) {
+    report_restart_delay(*job);
+    for (const auto reason : job->take_reruns()) {
+      context_.instruments.metrics.add(telemetry::Counter::step_reruns, {job->step_name(), rule_of(reason).name});
+      if (reason == Rerun::rows_changed || reason == Rerun::busy) profiles_.note_early_locks(*job);
+      if (reason == Rerun::own_transaction) profiles_.note_own_transaction(*job);
+    }
+  }
   scheduler_.settle(jobs);
   if (has_committed || scheduler_.size() == 0) last_error_.clear();
 }

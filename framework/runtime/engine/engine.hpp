@@ -112,6 +112,8 @@ class Engine {
   [[nodiscard]] std::set<JobPtr> run_briefly(std::vector<std::vector<JobPtr>> chains,
                                              std::vector<std::vector<JobPtr>>& late);
   void run_chain(TaskRef task);
+  /// Called with the mutex held.
+  void note_own_transaction(const Job& job, const char* reason);
   /// Commits a change of attempts. `what` describes it in a warning.
   void change_attempts(const char* what, const std::function<void(KeyLocks&)>& change) const;
 
@@ -137,10 +139,12 @@ class Engine {
   std::list<Task> tasks_;
   std::size_t abandoned_ = 0;   ///< of these
   std::list<Instant> batches_;  ///< when each began, oldest first
+  Instant pause_until_{};       ///< see Tuning::backlog_pause
   bool is_batch_posted_ = false;
   bool leaves_attempts_ = false;  ///< of jobs that the stop has given up
   telemetry::RepeatedWarnings warnings_{context_.log};
-  std::set<const JobSource*> saturating_;  ///< had jobs in the last batch, which was full
+  std::set<std::pair<std::string, std::string>> reported_reasons_;  ///< of own transactions, by step
+  std::set<const JobSource*> saturating_;                           ///< had jobs in the last batch, which was full
   enum class Phase { running, stopping, aborting } phase_ = Phase::running;
   std::string hanging_;
   std::pair<Instant, std::string> longest_restart_delay_;  ///< its end and its report

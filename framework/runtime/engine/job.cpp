@@ -1,24 +1,61 @@
 #include "runtime/engine/job.hpp"
 
+#include <cassert>
+
 namespace quadrille::runtime {
+namespace {
+
+[[maybe_unused]] bool may_follow(Stage next, Stage last) {
+  using enum Stage;
+  switch (next) {
+    case queued:
+      return last != done;
+    case loading:
+    case attempting:
+    case deferring:
+      return last == queued;
+    case running:
+      return last == loading || last == attempting;
+    case committing:
+    case done:
+      return last != done;
+  }
+  return false;
+}
+
+}  // namespace
+
+void Job::enter(Stage next) {
+  assert(may_follow(next, stage_));
+  assert(next != Stage::running || needs_run());
+  stage_ = next;
+}
 
 void Job::discard_result() {
   state.decision.reset();
   state.failure.reset();
   state.deferred = {};
+  state.log.clear();
   state.mark = state.basis = nullptr;
   state.aggregates.clear();
 }
 
-void Job::fail(Failure failure, Instant now, const Tuning& tuning) {
+void Job::run_again(Rerun reason) {
   discard_result();
-  if (failure.kind == Failure::Kind::contention && ++state.contentions <= tuning.free_contentions) return;
+  reruns_.push_back(reason);
+  const bool competes = reason == Rerun::outdated && state.contentions++ > 0;
+  mode_ = std::max(mode_, competes ? Mode::direct : rule_of(reason).mode);
+}
+
+void Job::fail(Failure failure, Instant now, const Tuning& tuning) {
+  if (failure.kind == Failure::Kind::contention && state.contentions < tuning.free_contentions)
+    return run_again(Rerun::outdated);
   if (failure.kind == Failure::Kind::busy) {
-    state.may_defer = false;
     state.not_before = now + tuning.lock_timeout_after(state.busy_runs);
-    if (++state.busy_runs <= tuning.free_busy_runs) return;
+    if (++state.busy_runs <= tuning.free_busy_runs) return run_again(Rerun::busy);
     failure.kind = Failure::Kind::transient;
   }
+  discard_result();
   state.failure = std::move(failure);
 }
 

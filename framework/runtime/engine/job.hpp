@@ -2,6 +2,8 @@
 
 #include "runtime/common/fault_point.hpp"
 #include "runtime/engine/crash_count.hpp"
+#include "runtime/engine/read_guard.hpp"
+#include "runtime/engine/rerun.hpp"
 #include "runtime/engine/tuning.hpp"
 #include "runtime/fencing/gate.hpp"
 #include "runtime/steps/failure.hpp"
@@ -58,6 +60,9 @@ struct Deferred {
   std::vector<std::function<void(Transaction&)>> writes;  ///< see StepDatabase::write()
 };
 
+/// What Step::log() was given. Each function writes one line.
+using LogLines = std::vector<std::function<void()>>;
+
 /// Identifies a decision. True once that has committed.
 using DecisionMark = std::shared_ptr<std::atomic<bool>>;
 
@@ -65,6 +70,7 @@ using DecisionMark = std::shared_ptr<std::atomic<bool>>;
 enum class Stage : std::uint8_t {
   queued,      ///< waits for a transaction, to be loaded or with its result
   loading,     ///< in a transaction that checks it and reads its aggregates
+  attempting,  ///< the same, and the transaction commits its attempt
   running,     ///< with a worker
   committing,  ///< in a transaction that checks it again and records its result
   deferring,   ///< in a transaction that moves its message to the pending table
@@ -115,20 +121,23 @@ class Job {
     std::optional<Decision> decision;
     std::optional<Failure> failure;
     Deferred deferred;
+    LogLines log;
     DecisionMark mark;   ///< of its decision
     DecisionMark basis;  ///< of the uncommitted decision that its result builds on
     bool cancelled = false;
     bool not_admitted = false;     ///< there was nothing to run
     bool is_blocked = false;       ///< another transaction or instance had its key
-    bool wants_attempt = false;    ///< for its next run
     bool has_attempt = false;      ///< possibly committed, so a transaction has to end it
     bool was_interrupted = false;  ///< another instance has begun it
     bool has_timed_out = false;    ///< so its thread may still end the process
-    bool may_follow = true;        ///< it may build on uncommitted decisions
-    bool may_defer = true;
+    EarlyLocks early_locks;
+    bool locks_are_costly = false;  ///< see ReadGuard::is_costly()
+    /// What was applied of its streams when its attempt began. Set if the attempt alone keeps the job admitted.
+    std::optional<std::map<StreamName, std::uint64_t>> admitted_at;
     CrashCount crashes;
     std::uint32_t contentions = 0;
-    std::uint32_t busy_runs = 0;  ///< that ended for lack of a lock or a connection
+    std::uint32_t changed_reads = 0;  ///< runs whose queries did not hold
+    std::uint32_t busy_runs = 0;      ///< that ended for lack of a lock or a connection
     std::uint32_t failed_commits = 0;
     std::uint32_t delays = 0;
     Instant not_before{};
@@ -184,8 +193,21 @@ class Job {
     return !state.decision && !state.failure && !state.cancelled && !state.not_admitted;
   }
 
-  /// The steps have to run again.
-  void discard_result();
+  [[nodiscard]] Stage stage() const { return stage_; }
+  [[nodiscard]] bool is_loading() const { return stage_ == Stage::loading || stage_ == Stage::attempting; }
+  /// Asserts that the stage may follow the current one.
+  void enter(Stage next);
+
+  [[nodiscard]] Mode mode() const { return mode_; }
+  /// The only way to discard a run. The next one has the mode that the reason asks for, and the stored answers.
+  void run_again(Rerun reason);
+  /// Another job of its chain needs an attempt or is slow, and this one is likely to be the same.
+  void leave_chain() { mode_ = std::max(mode_, Mode::leading); }
+  /// The reasons since the last call.
+  [[nodiscard]] std::vector<Rerun> take_reruns() { return std::exchange(reruns_, {}); }
+  void write_log() {
+    for (const auto& write_line : std::exchange(state.log, {})) write_line();
+  }
   /// A failure that others have caused only repeats the run, unless that happens again and again.
   void fail(Failure failure, Instant now, const Tuning& tuning);
 
@@ -196,7 +218,13 @@ class Job {
   JobSource& source;
   const Description about;
   State state;
-  Stage stage = Stage::queued;
+
+ private:
+  void discard_result();
+
+  Stage stage_ = Stage::queued;
+  Mode mode_ = Mode::following;
+  std::vector<Rerun> reruns_;
 };
 
 }  // namespace quadrille::runtime

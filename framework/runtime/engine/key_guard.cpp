@@ -36,8 +36,19 @@ bool Orphans::grace_is_over(const KeyLocks::Attempt& attempt, Instant now) {
 }
 
 KeyGuard::KeyGuard(KeyLocks& locks, Orphans& orphans, std::span<const JobPtr> jobs, std::string owner,
-                   std::uint32_t max_crashes)
-    : locks_(locks), orphans_(orphans), owner_(std::move(owner)), max_crashes_(max_crashes) {
+                   std::uint32_t max_crashes, bool trusts_attempts)
+    : locks_(locks),
+      orphans_(orphans),
+      owner_(std::move(owner)),
+      max_crashes_(max_crashes),
+      trusts_attempts_(trusts_attempts) {
+  if (trusts_attempts) {
+    for (const auto& job : jobs)
+      for (const auto& name : lock_names(*job))
+        found_.attempts[name] = {
+            .key = name, .job = job->about.id, .owner = owner_, .starts = 1, .owner_is_alive = true};
+    return;
+  }
   std::vector<std::string> keys;
   for (const auto& job : jobs)
     for (auto& name : attempt_names(*job)) keys.push_back(std::move(name));
@@ -133,7 +144,10 @@ void KeyGuard::write() {
     if (!attempt.owner_is_alive && attempt.starts > 0 && attempt.blame == KeyLocks::Blame::unknown &&
         crashed.insert(attempt.owner).second)
       locks_.share_blame(attempt.owner);
-  if (!ended_.empty()) locks_.end(ended_);
+  if (trusts_attempts_)
+    locks_.end_or_fail(ended_);
+  else if (!ended_.empty())
+    locks_.end(ended_);
   // A statement cannot write one key twice. The later job's row counts.
   std::set<std::string> written;
   std::ranges::reverse(begun_);

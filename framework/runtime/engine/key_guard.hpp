@@ -28,9 +28,10 @@ inline constexpr const char* keeps_call_records = "+c";
 /// Decides within one transaction which jobs may work on their keys, and maintains their attempts.
 class KeyGuard {
  public:
-  /// Locks the keys of the jobs. `max_crashes` limits CrashCount::own.
+  /// Locks the keys of the jobs. `max_crashes` limits CrashCount::own. With `trusts_attempts` it reads nothing, and the
+  /// commit fails unless the jobs still have their attempts.
   KeyGuard(KeyLocks& locks, Orphans& orphans, std::span<const JobPtr> jobs, std::string owner,
-           std::uint32_t max_crashes);
+           std::uint32_t max_crashes, bool trusts_attempts = false);
 
   /// If false, the job's state tells the scheduler what happens next.
   [[nodiscard]] bool admit(Job& job, const Clock& clock);
@@ -47,6 +48,7 @@ class KeyGuard {
   Orphans& orphans_;
   const std::string owner_;
   const std::uint32_t max_crashes_;
+  const bool trusts_attempts_;
   KeyLocks::State found_;
   std::vector<KeyLocks::Attempt> begun_;
   std::vector<KeyLocks::Attempt> ended_;

@@ -79,17 +79,16 @@ bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
     if (jobs.size() == demand.max_jobs || state.not_before > now) break;
     const bool runs = job.needs_run() && (is_loading || !job.about.may_wait);
     const bool is_alone = runs && profiles_.isolates(job);
-    const bool must_lead = is_alone || !state.may_follow || !job.about.command_key.empty();
-    const auto stage = !runs                                 ? Stage::committing
-                       : must_lead && job.may_be_set_aside() ? Stage::deferring
-                                                             : Stage::loading;
+    const bool must_lead = is_alone || job.mode() >= Mode::leading || !job.about.command_key.empty();
+    auto stage = !runs ? Stage::committing : must_lead && job.may_be_set_aside() ? Stage::deferring : Stage::loading;
     if (stage == Stage::loading) {
-      if (!jobs.empty() && jobs.back()->stage == Stage::deferring) break;
+      if (!jobs.empty() && jobs.back()->stage() == Stage::deferring) break;
       const bool leads = may_take_keys(entry, alone);
       if ((!leads && (must_lead || !may_take_keys(entry, chain))) || (is_alone && !demand.may_launch)) break;
       if (!profiles_.reserve(job, now)) return !jobs.empty();
       // An attempt also keeps other instances away from a key for which they compete.
-      state.wants_attempt = is_alone || state.has_attempt || (leads && (state.contentions > 0 || state.is_blocked));
+      if (is_alone || state.has_attempt || (leads && (state.contentions > 0 || state.is_blocked)))
+        stage = Stage::attempting;
       take_keys(entry, is_alone ? alone : chain);
       entry.reserved = is_loading = true;
     } else if (is_loading) {
@@ -98,7 +97,7 @@ bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
       if (!may_take_keys(entry, commit)) break;
       take_keys(entry, commit);
     }
-    job.stage = stage;
+    job.enter(stage);
     state.is_blocked = false;
     entry.taken = true;
     entry.is_alone = is_alone;
@@ -135,7 +134,7 @@ void Scheduler::settle(std::span<const JobPtr> jobs) {
     const auto entry = std::ranges::find(queue.entries, job, &Entry::job);
     if (std::exchange(entry->reserved, false)) profiles_.release(*job, job->state.has_attempt);
     entry->taken = false;
-    if (job->stage == Stage::done) erase(queue, entry);
+    if (job->stage() == Stage::done) erase(queue, entry);
     if (std::ranges::count(changed, place) == 0) changed.push_back(place);
   }
   for (const auto place : changed) {
@@ -177,7 +176,7 @@ std::vector<JobPtr> Scheduler::remove_if(const std::function<bool(Job&)>& matche
   for (auto& [key, queue] : queues_)
     for (auto entry = queue.entries.begin(); entry != queue.entries.end();) {
       const bool remove = !entry->taken && matches(*entry->job);
-      if (remove) removed.emplace_back(entry->job)->stage = Stage::done;
+      if (remove) removed.emplace_back(entry->job)->enter(Stage::done);
       entry = remove ? erase(queue, entry) : std::next(entry);
     }
   if (!removed.empty()) rebuild_lanes();
@@ -200,7 +199,7 @@ std::vector<JobPtr> Scheduler::remove_held_up(Instant since, const std::function
       continue;
     while (entry != queue.entries.end()) {
       const bool leaves = may_leave(*entry);
-      if (leaves) removed.emplace_back(entry->job)->stage = Stage::deferring;
+      if (leaves) removed.emplace_back(entry->job)->enter(Stage::deferring);
       entry = leaves ? erase(queue, entry) : std::next(entry);
     }
   }

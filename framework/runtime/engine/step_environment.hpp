@@ -2,7 +2,6 @@
 
 #include "runtime/common/places.hpp"
 #include "runtime/common/step_limits.hpp"
-#include "runtime/common/turns.hpp"
 #include "runtime/engine/batch_resources.hpp"
 #include "runtime/engine/key_guard.hpp"
 #include "runtime/fencing/lease_keeper.hpp"
@@ -22,12 +21,13 @@ struct StepEnvironment {
   const StepLimits step_limits;
   const std::uint32_t max_crashes;
   const int step_connections;
-  // The workers' shares of the connections. Slow calls leave one for other SQL, and slow SQL one for the framework.
-  Places calling_connections{step_connections};
+  // The workers' shares of the connections. Slow steps leave one for other SQL, and SQL one for the framework.
+  Places slow_connections{step_connections};
   Places sql_connections{step_connections + 1};
   Places reading_connections{1};
-  /// For deferred statements, and for quick steps that read without a lock in their own transactions.
-  Turns sql_turns;
+  KnownStatements slow_statements;
+  KnownStatements rejected_statements;
+  KnownStatements unlockable_queries;
   Orphans orphans;
   KnownBalances balances;
   std::recursive_mutex service_mutex;

@@ -10,6 +10,10 @@ std::chrono::nanoseconds start_interval(const StepLimit& limit) {
   return std::chrono::ceil<std::chrono::nanoseconds>(std::chrono::duration<double>(1 / limit.rate));
 }
 
+void add_locks(const EarlyLocks& from, EarlyLocks& to) {
+  for (const auto& [query, writes] : from) to[query].insert(writes.begin(), writes.end());
+}
+
 }  // namespace
 
 StepProfiles::Profile& StepProfiles::of(const std::string& step) {
@@ -22,18 +26,18 @@ StepProfiles::Profile& StepProfiles::of(const std::string& step) {
 bool StepProfiles::isolates(const Job& job) {
   return std::ranges::any_of(job.about.steps, [&](const std::string& step) {
     const auto& profile = of(step);
-    return job.about.isolate || job.state.was_interrupted || !job.state.may_defer || profile.has_limit ||
-           profile.has_called || profile.quick_runs < tuning_.trial_runs ||
-           profile.slow_in_a_row > tuning_.slow_by_chance;
+    return job.about.isolate || job.state.was_interrupted || job.mode() >= Mode::attempt ||
+           profile.runs_under_attempt > 0 || profile.has_limit || profile.has_called ||
+           profile.quick_runs < tuning_.trial_runs || profile.slow_in_a_row > tuning_.slow_by_chance;
   });
 }
 
 StepProfiles::Habits StepProfiles::habits_of(const Job& job) {
-  Habits habits;
+  Habits habits{.early_locks = job.state.early_locks};
   for (const auto& step : job.about.steps) {
     const auto& profile = of(step);
-    habits.calls |= profile.has_called;
-    habits.is_very_slow |= profile.very_slow_in_a_row > tuning_.slow_by_chance;
+    add_locks(profile.early_locks, habits.early_locks);
+    habits.is_slow |= profile.has_called || profile.very_slow_in_a_row > tuning_.slow_by_chance;
     habits.is_serial |= profile.has_limit && std::min(profile.limit.concurrency, of(all_steps).limit.concurrency) == 1;
   }
   return habits;
@@ -44,9 +48,21 @@ void StepProfiles::observe(const Job& job, std::chrono::nanoseconds own_time, bo
   for (const auto& step : job.about.steps) {
     auto& profile = of(step);
     profile.has_called |= has_called;
+    profile.runs_under_attempt -= profile.runs_under_attempt > 0 ? 1 : 0;
+    if (profile.runs_with_early_locks > 0 && --profile.runs_with_early_locks == 0) profile.early_locks.clear();
     profile.quick_runs += was_quick ? 1 : 0;
     profile.slow_in_a_row = was_quick ? 0 : profile.slow_in_a_row + 1;
     profile.very_slow_in_a_row = own_time < 10 * tuning_.quick ? 0 : profile.very_slow_in_a_row + 1;
+  }
+}
+
+void StepProfiles::note_early_locks(const Job& job) {
+  if (job.state.early_locks.empty() || job.state.locks_are_costly) return;
+  note_own_transaction(job);
+  for (const auto& step : job.about.steps) {
+    auto& profile = of(step);
+    add_locks(job.state.early_locks, profile.early_locks);
+    profile.runs_with_early_locks = std::max(tuning_.runs_with_early_locks, 1U);
   }
 }
 

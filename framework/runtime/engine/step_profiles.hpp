@@ -16,16 +16,18 @@ class StepProfiles {
   /// Whether the job runs alone on its keys, under an attempt.
   [[nodiscard]] bool isolates(const Job& job);
   struct Habits {
-    bool calls = false;
-    bool is_very_slow = false;
+    bool is_slow = false;  ///< it calls, or takes long in its own code
+    EarlyLocks early_locks;
     bool is_serial = false;  ///< its limit allows one run at a time, so the next run relies on this one's commit
   };
   [[nodiscard]] Habits habits_of(const Job& job);
   void observe(const Job& job, std::chrono::nanoseconds own_time, bool has_called);
-  /// The job has needed a transaction of its own.
-  void restart_trial(const Job& job) {
-    for (const auto& step : job.about.steps) of(step).quick_runs = 0;
+  /// The job has needed a transaction of its own, so the next runs of its steps start under an attempt.
+  void note_own_transaction(const Job& job) {
+    for (const auto& step : job.about.steps) of(step).runs_under_attempt = tuning_.runs_under_attempt;
   }
+  /// The job competes for rows that it reads and then writes, so the next runs of its steps lock them at once.
+  void note_early_locks(const Job& job);
   /// Takes a place within the limits of the job's steps, if there is one.
   [[nodiscard]] bool reserve(const Job& job, Instant now);
   /// `has_run`: false returns the job's share of a rate too.
@@ -41,6 +43,9 @@ class StepProfiles {
     std::uint64_t quick_runs = 0;
     std::uint64_t slow_in_a_row = 0;
     std::uint64_t very_slow_in_a_row = 0;
+    std::uint32_t runs_under_attempt = 0;
+    std::uint32_t runs_with_early_locks = 0;
+    EarlyLocks early_locks;
     std::uint32_t running = 0;
     Instant next_start{};
   };

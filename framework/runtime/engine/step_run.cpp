@@ -30,7 +30,7 @@ std::vector<std::vector<JobPtr>> chains_of(std::span<const JobPtr> jobs) {
 StepRun::StepRun(StepEnvironment& environment, JobPtr its_job, Chain& chain, StepProfiles::Habits habits)
     : job(std::move(its_job)),
       began(environment.clock.steady()),
-      session(environment, *job, {chain.last != nullptr, chain.has_sql, habits}),
+      session(environment, *job, {chain.last != nullptr, chain.has_sql, std::move(habits)}),
       environment_(environment),
       chain_(chain),
       unit_(environment.part, session, environment.limits, environment.clock.now()),
@@ -58,7 +58,7 @@ std::optional<Failure> StepRun::decide() {
     auto failure = current_failure(has_decided ? job->step_name() : unit_.running_step());
     failure.reason = unit_.shown(std::move(failure.reason));
     try {
-      session.catch_up();  // the failure counts only if the results that led to it were right
+      session.catch_up("direct");  // the failure counts only if the results that led to it were right
     } catch (...) {
       return current_failure(failure.step);
     }
@@ -67,7 +67,6 @@ std::optional<Failure> StepRun::decide() {
 }
 
 std::optional<StepSession::Result> StepRun::run() {
-  using Restart = StepSession::Restart;
   auto failure = decide();
   auto result = session.finish();
   if (!result) return result;
@@ -78,10 +77,17 @@ std::optional<StepSession::Result> StepRun::run() {
     }
   auto& state = job->state;
   state.calls.records = unit_.journal().calls.records;
-  state.may_follow &= result->restart != Restart::without_following;
-  state.may_defer &= result->restart != Restart::without_deferring;
-  if (result->restart != Restart::no || failure) result->own.reset();
-  if (result->restart != Restart::no) return result;
+  state.early_locks = session.reads().needed();
+  state.locks_are_costly |= session.reads().is_costly();
+  if (result->rerun || failure) result->own.reset();
+  if (result->rerun == Rerun::rows_changed && ++state.changed_reads > environment_.tuning.free_changed_reads) {
+    failure = {Failure::Kind::transient,
+               "the rows that the step reads and then writes keep changing; add FOR UPDATE to its query",
+               ReasonClass::overload, job->step_name()};
+  } else if (result->rerun) {
+    job->run_again(*result->rerun);
+    return result;
+  }
   state.crashes = {};
   if (failure) {
     if (failure->kind != Failure::Kind::waiting)
@@ -93,6 +99,7 @@ std::optional<StepSession::Result> StepRun::run() {
   } else {
     store_decision(*result);
   }
+  if (!job->needs_run()) state.log = std::move(result->log);
   return result;
 }
 
@@ -102,7 +109,8 @@ void StepRun::store_decision(StepSession::Result& result) {
   state.deferred = std::move(result.deferred);
   state.mark = std::make_shared<std::atomic<bool>>(false);
   state.basis = std::exchange(chain_.last, state.mark);
-  if (result.own && result.has_failed) state.failed_commits = environment_.tuning.commits_before_blame;
+  if (result.own && result.has_failed && state.deferred.changes.empty())
+    state.failed_commits = environment_.tuning.commits_before_blame;
   chain_.aggregates = unit_.take_aggregates();
   state.loaded_at = TimePoint::max();
   for (const auto& [key, aggregate] : chain_.aggregates)

@@ -3,17 +3,18 @@
 #include "core/busy.hpp"
 #include "core/key.hpp"
 #include "core/utf8.hpp"
-#include "quadrille/sql.hpp"
 
 namespace quadrille::runtime {
 
 StepSession::StepSession(StepEnvironment& environment, const Job& job, Terms terms)
     : environment_(environment),
-      terms_(terms),
+      terms_(std::move(terms)),
       key_(job.about.key),
       has_attempt_(job.state.has_attempt),
       attempt_seen_at_(job.state.loaded_at),
-      may_defer_(job.state.may_defer && !terms.habits.is_serial),
+      may_defer_(job.mode() != Mode::direct && !terms_.habits.is_serial),
+      is_optimistic_(job.mode() != Mode::direct && job.state.admitted_at),
+      is_slow_(terms_.habits.is_slow),
       lock_timeout_(environment.tuning.lock_timeout_after(job.state.busy_runs)),
       resources_(
           [this](auto resources, auto holders) {
@@ -22,11 +23,12 @@ StepSession::StepSession(StepEnvironment& environment, const Job& job, Terms ter
                 [&](Transaction& transaction) { balances = transaction.quantities().read(resources, holders, false); });
             return balances;
           },
-          environment.balances) {}
+          environment.balances),
+      reads_(terms_.habits.early_locks, environment.unlockable_queries) {}
 
-void StepSession::restart(Restart how) {
-  if (result_.restart == Restart::no) result_.restart = how;
-  throw Restart(how);
+void StepSession::restart(Rerun reason) {
+  if (!result_.rerun) result_.rerun = reason;
+  throw Restart();
 }
 
 Places::Place StepSession::await(Places& places) {
@@ -39,7 +41,7 @@ Places::Place StepSession::await(Places& places) {
 
 void StepSession::guarded(const std::function<void()>& operation) {
   std::unique_lock lock(mutex_);
-  if (phase_ == Phase::over || result_.restart != Restart::no) throw Restart();
+  if (phase_ == Phase::over || result_.rerun) throw Restart();
   if (result_.error) std::rethrow_exception(result_.error);
   phase_ = Phase::in_statement;
   lock.unlock();
@@ -61,148 +63,100 @@ void StepSession::guarded(const std::function<void()>& operation) {
   if (error) std::rethrow_exception(error);
 }
 
-void StepSession::open() {
-  if (terms_.follows) restart(Restart::without_following);
+void StepSession::open(const char* reason) {
+  if (terms_.follows) restart(Rerun::chain);
   auto own = std::make_shared<OwnTransaction>();
-  if (!takes_turns()) own->calling_place = await(environment_.calling_connections);
+  if (is_slow_) own->slow_place = await(environment_.slow_connections);
   own->place = await(environment_.sql_connections);
   guarded([&] {
     if (has_attempt_) own->for_calls = environment_.store.prepare_for_calls();
     own->transaction = environment_.store.begin();
     own->transaction->limit_lock_waits(lock_timeout_);
     result_.own = std::move(own);
+    result_.own_reason = reason;
+    is_open_ = true;
+    reads_.lock_tables(*result_.own->transaction);
   });
-  is_open_ = true;
 }
 
-void StepSession::catch_up() {
+void StepSession::catch_up(const char* reason, bool with_resources) {
   if (result_.deferred.changes.empty()) return;
-  if (!is_open_) open();
-  bool is_same = false;
-  guarded([&] { is_same = repeat_deferred(*result_.own->transaction); });
-  if (!is_same) restart(Restart::without_deferring);
+  if (!is_open_) open(reason);
+  std::optional<Rerun> rerun;
+  guarded([&] { rerun = repeat_deferred(*result_.own->transaction, with_resources); });
+  if (rerun) restart(*rerun);
+  may_defer_ &= !with_resources;  // a prediction would count the same uses twice
 }
 
-bool StepSession::repeat_deferred(Transaction& transaction) try {
-  for (const auto& change : std::exchange(result_.deferred.changes, {})) {
-    if (const auto* resource = std::get_if<ResourceUse>(&change)) {
-      if (resource->apply_to(transaction.quantities()) != resource->result) return false;
-    } else if (const auto* statement = std::get_if<DeferredStatement>(&change)) {
-      if (send(transaction, statement->text, statement->parameters) != statement->rows) return false;
-    } else {
-      transaction.end_step_sql();
+void StepSession::in_own_transaction(const char* reason, bool with_resources,
+                                     const std::function<void(Transaction&)>& operation) {
+  if (!has_attempt_) restart(Rerun::own_transaction);
+  if (!is_open_) open(reason);
+  if (std::exchange(step_has_ended_, false)) {  // the next step of the job must not get the errors of this one
+    try {
+      guarded([this] { result_.own->transaction->end_step_sql(); });
+    } catch (const Error&) {
+      restart(Rerun::commit_failed);
     }
   }
-  return true;
-} catch (const Busy&) {
-  throw;
-} catch (const Error&) {
-  return false;  // the step gets the error at its statement
-}
-
-void StepSession::use(const std::function<void(Transaction&)>& operation) {
-  if (!has_attempt_) restart(Restart::without_deferring);
-  if (!is_open_) open();
-  catch_up();
+  catch_up(reason, with_resources);
+  may_defer_ &= !with_resources;
   guarded([&] {
     result_.own->transaction->limit_lock_waits(lock_timeout_);
     operation(*result_.own->transaction);
   });
 }
 
+void StepSession::use(const std::function<void(Transaction&)>& operation) {
+  is_contained_ = false;
+  in_own_transaction("direct", true, operation);
+}
+
 void StepSession::read(const std::function<void(Transaction&)>& operation) {
-  if (is_open_) return use(operation);
+  if (is_open_) return guarded([&] { operation(*result_.own->transaction); });
   const auto place = await(environment_.reading_connections);
   guarded([&] { operation(*environment_.store.begin()); });
 }
 
 std::int64_t StepSession::change(ResourceUse resource) {
   constexpr auto most = BatchResources::max_amount;
-  if (is_open_ || !may_defer_ || resource.amount < -most || resource.amount > most || !is_text(resource.resource))
+  if (!may_defer_ || resource.amount < -most || resource.amount > most || !is_text(resource.resource))
     return StepDatabase::change(std::move(resource));
   try {
     resource.result = resources_.apply(resource);
   } catch (const StaleBalance&) {
-    restart(Restart::without_deferring);
+    restart(Rerun::wrong_prediction);
   }
   if (resource.result > most) return StepDatabase::change(std::move(resource));
   return std::get<ResourceUse>(result_.deferred.changes.emplace_back(std::move(resource))).result;
 }
 
-std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const std::string> parameters) {
-  const auto has_nul = [](const std::string& text) { return text.find('\0') != std::string::npos && text != sql_null; };
-  auto shape = shape_of(statement);
-  const auto target = shape.writes.empty() ? SqlWrite() : shape.writes.front();
-  DeferredStatement plain{std::string(statement),
-                          {parameters.begin(), parameters.end()},
-                          target.table,
-                          target.kind == SqlWrite::Kind::inserts};
-  // Code for the older base classes may act on a result at once. The limit ends a loop that waits for an empty one.
-  if (shape.only_confirms && environment_.part.steps_obey_rules() &&
-      result_.deferred.changes.size() < environment_.tuning.max_assumed_rows) {
-    shape.kind = SqlShape::Kind::write;
-    plain.rows = {SqlRow{"1"}};
-  }
-  bool is_plain = !is_open_ && std::ranges::none_of(parameters, has_nul);
-  if (is_plain) guarded([&] { is_plain = environment_.store.is_plain(shape); });
-  if (is_plain && shape.kind == SqlShape::Kind::query && !has_deferred_sql_ && (may_defer_ || !takes_turns()))
-    if (auto rows = query_alone(plain)) {
-      plain.rows = std::move(*rows);
-      return queries_.emplace_back(std::move(plain)).rows;
-    }
-  // What follows may write, so the queries that it relies on are repeated first.
-  for (auto& query : std::exchange(queries_, {})) {
-    query.table = target.table;
-    if (takes_turns()) result_.deferred.changes.emplace_back(std::move(query));
-  }
-  std::vector<SqlRow> rows;
-  if (is_plain && shape.kind == SqlShape::Kind::write && may_defer_) {
-    rows = plain.rows;
-    result_.deferred.changes.emplace_back(std::move(plain));
-    has_deferred_sql_ = true;
-  } else {
-    use([&](Transaction& transaction) { rows = send(transaction, statement, parameters); });
-  }
-  return rows;
+void StepSession::log(std::function<void()> write_line) {
+  std::unique_lock lock(mutex_);
+  if (holds_log_ && result_.log.size() < environment_.tuning.max_held_log_lines)
+    return result_.log.push_back(std::move(write_line));
+  lock.unlock();
+  release_log();
+  write_line();
 }
 
-std::vector<SqlRow> StepSession::send(Transaction& transaction, std::string_view statement,
-                                      std::span<const std::string> parameters) {
-  if (auto& turn = result_.own->turn; !turn && takes_turns() && shape_of(statement).kind == SqlShape::Kind::query)
-    turn = environment_.sql_turns.take();
-  return transaction.step_sql(statement, parameters);
+void StepSession::release_log() {
+  const std::scoped_lock lock(mutex_);
+  holds_log_ = false;
+  for (const auto& write_line : std::exchange(result_.log, {})) write_line();
 }
 
-std::optional<std::vector<SqlRow>> StepSession::query_alone(const DeferredStatement& query) {
-  if (terms_.follows_sql) restart(Restart::without_following);
-  const auto place = await(environment_.sql_connections);
-  std::optional<std::vector<SqlRow>> rows;
-  try {
-    guarded([&] {
-      const auto transaction = environment_.store.begin();
-      transaction->limit_lock_waits(lock_timeout_);
-      rows = transaction->query_alone(query.text, query.parameters);
-    });
-  } catch (const Error& error) {
-    if (dynamic_cast<const SqlError*>(&error) == nullptr) result_.error = std::current_exception();
-    throw;
-  }
-  return rows;
-}
-
-void StepSession::end_sql() {
-  if (is_open_) return StepDatabase::end_sql();
-  if (has_deferred_sql_) result_.deferred.changes.emplace_back(Deferred::EndOfStep());
+void StepSession::defer_nothing() {
+  may_defer_ = is_optimistic_ = false;
+  reads_.note_call(is_open_);
 }
 
 void StepSession::before_outside_call() {
-  result_.has_called = true;
-  if (!has_attempt_ || terms_.follows) restart(Restart::with_attempt);
-  catch_up();
-  guarded([this] {
-    if (result_.own) result_.own->turn.reset();
-  });
-  may_defer_ &= queries_.empty();  // a second run might read other rows, and then leave this call out
+  result_.has_called = is_slow_ = true;
+  if (!has_attempt_ || terms_.follows) restart(Rerun::call);
+  catch_up("change_before_call");
+  // A second run might get other rows, and then leave this call out.
+  if (is_open_ || reads_.has_queries()) defer_nothing();
   lock_timeout_ = environment_.tuning.longest_lock_timeout;  // from now on, giving up may mean calling again
 }
 
@@ -230,7 +184,12 @@ std::optional<StepSession::Result> StepSession::finish() {
   if (std::exchange(phase_, Phase::over) == Phase::over) return std::nullopt;
   auto result = std::move(result_);
   if (crash_) std::rethrow_exception(crash_);
-  if (result.own) result.own->transaction->limit_lock_waits({});
+  if (result.own) {
+    result.own->transaction->limit_lock_waits({});
+    result.own->is_optimistic = is_optimistic_ && !result.has_failed;
+    result.own->is_contained = is_contained_;
+    result.own->has_open_step = step_has_ended_;
+  }
   return result;
 }
 

@@ -16,21 +16,24 @@ class StepSession final : public StepDatabase {
     bool follows_sql = false;  ///< those have statements, which a query would miss
     StepProfiles::Habits habits;
   };
-  /// Ends a run that has to start again on other terms. It is no std::exception, so it passes a step's own handlers.
-  enum class Restart : std::uint8_t { no, with_attempt, without_following, without_deferring };
   /// Rolls back when destroyed.
   struct OwnTransaction {
-    Places::Place calling_place;
+    Places::Place slow_place;
     Places::Place place;
     std::shared_ptr<void> for_calls;
-    std::shared_ptr<void> turn;
     std::unique_ptr<Transaction> transaction;
+    /// The commit relies on the attempt and sends everything at once. If anything fails, the step runs again.
+    bool is_optimistic = false;
+    bool is_contained = true;    ///< SqlEffects::is_contained, of all its statements
+    bool has_open_step = false;  ///< Transaction::end_step_sql() is left to the commit
   };
   struct Result {
     Deferred deferred;
     std::shared_ptr<OwnTransaction> own;
-    Restart restart = Restart::no;
+    const char* own_reason = nullptr;  ///< in metrics
+    std::optional<Rerun> rerun;
     std::exception_ptr error;  ///< fails the run even if the step has caught it
+    LogLines log;
     bool has_called = false;
     bool has_failed = false;
     std::chrono::nanoseconds database_time{};
@@ -46,46 +49,59 @@ class StepSession final : public StepDatabase {
   void write(const std::function<void(Transaction&)>& operation) override {
     result_.deferred.writes.push_back(operation);
   }
-  void defer_nothing() override { may_defer_ = false; }
+  void log(std::function<void()> write_line) override;
+  void defer_nothing() override;
   void before_outside_call() override;
   [[nodiscard]] bool has_failed() const override { return result_.has_failed; }
   [[nodiscard]] CallRecord start_call(const CallStart& start) override;
 
-  /// Carries out what is deferred, and restarts the run if that has other results than the steps have relied on.
-  void catch_up();
+  /// Carries out what is deferred, and ends the run if that has other results than the steps have relied on.
+  void catch_up(const char* reason, bool with_resources = true);
   /// Nothing if the run was abandoned. Throws a crash that a test has simulated in the store.
   [[nodiscard]] std::optional<Result> finish();
   /// For another thread: takes the job and the transaction away. Null if the run has finished or is in a statement.
   [[nodiscard]] std::shared_ptr<OwnTransaction> abandon();
+  /// For another thread: writes the step's lines so far, and later ones at once, because the run may never end.
+  void release_log();
+  [[nodiscard]] const ReadGuard& reads() const { return reads_; }
 
  private:
-  [[noreturn]] void restart(Restart how);
+  /// Ends a run that has to start again. It is no std::exception, so it passes a step's own handlers.
+  struct Restart {};
+  [[noreturn]] void restart(Rerun reason);
   [[nodiscard]] Places::Place await(Places& places);
   /// Runs a database operation, for which abandon() waits.
   void guarded(const std::function<void()>& operation);
-  void open();
+  void open(const char* reason);
+  void in_own_transaction(const char* reason, bool with_resources, const std::function<void(Transaction&)>& operation);
   /// Fails the run if another instance has taken its key over, as after a freeze.
   void check_attempt();
-  [[nodiscard]] bool repeat_deferred(Transaction& transaction);
-  [[nodiscard]] std::optional<std::vector<SqlRow>> query_alone(const DeferredStatement& query);
-  /// Quick steps without calls see the tables as if they ran one after the other.
-  [[nodiscard]] bool takes_turns() const {
-    return !terms_.habits.calls && !terms_.habits.is_very_slow && !result_.has_called;
-  }
-  std::vector<SqlRow> send(Transaction& transaction, std::string_view statement,
-                           std::span<const std::string> parameters);
+
+  // step_statements.cpp
+  [[nodiscard]] std::optional<Rerun> repeat_deferred(Transaction& transaction, bool with_resources);
+  [[nodiscard]] std::optional<std::vector<SqlRow>> query_alone(const ReadGuard::Statement& query);
+  /// Null if nothing speaks against it.
+  [[nodiscard]] const char* why_not_deferred(const SqlEffects& statement) const;
+  /// Notes whether the statement is slow.
+  void timed(const std::string& statement, const std::function<void()>& send);
 
   StepEnvironment& environment_;
   const Terms terms_;
   const std::string& key_;
   const bool has_attempt_;
   TimePoint attempt_seen_at_;
-  bool may_defer_;
+  bool may_defer_;      ///< statements and resources
+  bool is_optimistic_;  ///< see OwnTransaction
+  bool is_slow_;        ///< it is expected to keep a connection for long
   std::chrono::milliseconds lock_timeout_;
   BatchResources resources_;
-  std::vector<DeferredStatement> queries_;  ///< made on borrowed connections
+  ReadGuard reads_;
   bool has_deferred_sql_ = false;
+  bool has_slow_query_ = false;
+  bool is_contained_ = true;
   bool is_open_ = false;
+  bool step_has_ended_ = false;  ///< and the transaction does not know that yet
+  bool holds_log_ = true;
   Result result_;
   std::exception_ptr crash_;
   std::mutex mutex_;

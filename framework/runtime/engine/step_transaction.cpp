@@ -47,13 +47,20 @@ void end_lost_calls(const Part& part, const Job& job, std::span<const JobPtr> ba
 }  // namespace
 
 StepTransaction::Result StepTransaction::run(Transaction& transaction, const Workers& workers) {
+  if (own_ != nullptr && own_->has_open_step) transaction.end_step_sql_last(own_->is_contained);
   KeyGuard guard(transaction.key_locks(), environment_.orphans, jobs_, environment_.leases.owner(),
-                 environment_.max_crashes);
+                 environment_.max_crashes, is_optimistic_);
   select(guard);
   if (jobs_.empty()) return {};
   const auto now = environment_.clock.now();
   UnitOfWork unit(environment_.part, transaction, environment_.limits, now);
-  auto rows = read(transaction, unit, now);
+  auto rows = is_optimistic_ ? assume(transaction, unit, now) : read(transaction, unit, now);
+  std::vector<std::string> holders;
+  for (const auto& job : jobs_)
+    if (!job->about.steps.empty()) holders.push_back(job->saga_id());
+  resources_ = std::make_unique<BatchResources>(
+      [&stored = transaction.quantities()](auto names, auto sagas) { return stored.read(names, sagas, false); },
+      environment_.balances, std::move(holders));
   try {
     carry_out(jobs_, rows, unit, guard);
     if (result_.outdated.empty()) carry_out(run_quick(workers, rows), rows, unit, guard);
@@ -80,10 +87,11 @@ void StepTransaction::select(KeyGuard& guard) {
   std::erase_if(jobs_, [&](const JobPtr& job) {
     auto& state = job->state;
     if (stopped.contains(job->about.key)) return true;
-    state.may_defer &=
-        state.failed_commits < environment_.tuning.commits_before_blame || state.deferred.changes.empty();
-    if (has_lost_basis(*job, decisions) || (!state.may_defer && !state.deferred.changes.empty())) job->discard_result();
-    if ((job->stage == Stage::committing && job->needs_run() && !job->about.may_wait) ||
+    if (has_lost_basis(*job, decisions))
+      job->run_again(Rerun::chain);
+    else if (state.failed_commits >= environment_.tuning.commits_before_blame && !state.deferred.changes.empty())
+      job->run_again(Rerun::commit_failed);
+    if ((job->stage() == Stage::committing && job->needs_run() && !job->about.may_wait) ||
         !guard.admit(*job, environment_.clock))
       return stopped.insert(job->about.key).second;
     if (state.mark) decisions.insert(state.mark);
@@ -97,7 +105,6 @@ JobRows StepTransaction::read(Transaction& transaction, UnitOfWork& unit, TimePo
   std::set<std::string> keys;
   std::vector<std::string_view> claiming;
   std::vector<std::string> call_keys;
-  std::vector<std::string> holders;
   for (const auto& job : jobs_) {
     auto& state = job->state;
     // A committed attempt fences its job, so a call in flight is recorded even after its partition has moved.
@@ -108,15 +115,14 @@ JobRows StepTransaction::read(Transaction& transaction, UnitOfWork& unit, TimePo
       if (lease) leases.push_back(*lease);
     }
     if (state.cancelled) {
-      job->stage = Stage::committing;
+      job->enter(Stage::committing);
       continue;
     }
     const auto claims = request.claims.size();
     job->request(request);
     if (request.claims.size() > claims) claiming.push_back(job->about.key);
     for (const auto& key : job->about.aggregates) call_keys.push_back(index_key(key));
-    if (job->stage == Stage::loading) keys.insert(job->about.aggregates.begin(), job->about.aggregates.end());
-    if (!job->about.steps.empty()) holders.push_back(job->saga_id());
+    if (job->is_loading()) keys.insert(job->about.aggregates.begin(), job->about.aggregates.end());
     if (state.decision)
       for (const auto& [stream, version] : state.decision->based_on) versions_.emplace(stream, version);
   }
@@ -144,20 +150,43 @@ JobRows StepTransaction::read(Transaction& transaction, UnitOfWork& unit, TimePo
   if (!request.timers.empty())
     for (const auto& timer : transaction.deadlines().find(request.timers)) rows.timers[timer.id] = timer;
   if (!request.requests.empty()) rows.responses = transaction.idempotency().find(request.requests);
-  resources_ = std::make_unique<BatchResources>(
-      [&stored = transaction.quantities()](auto names, auto sagas) { return stored.read(names, sagas, false); },
-      environment_.balances, std::move(holders));
   return rows;
+}
+
+JobRows StepTransaction::assume(Transaction& transaction, UnitOfWork& unit, TimePoint now) {
+  const auto& part = environment_.part;
+  const auto& job = jobs_.front();
+  JobRows rows{transaction,
+               {part.name(), part.fingerprint()},
+               now,
+               unit.tally(),
+               Gate(transaction, part.name(), job->state.admitted_at.value(), {})};
+  rows.calls = job->state.calls.records;
+  assume_claimed(jobs_, rows);
+  return rows;
+}
+
+void StepTransaction::assume_claimed(std::span<const JobPtr> decided, JobRows& rows) {
+  RowRequest request;
+  for (const auto& job : decided) {
+    for (const auto& [stream, version] : job->state.decision->based_on) versions_.emplace(stream, version);
+    const auto claims = request.claims.size();
+    job->request(request);
+    if (request.claims.size() > claims)
+      fault_point(FaultPoint::claimed, [&](const auto& key) { return key == job->about.key; });
+  }
+  rows.claimed.assign(request.claims.size(), true);
+  last_claims_ = std::move(request.claims);
 }
 
 void StepTransaction::carry_out(std::span<const JobPtr> jobs, JobRows& rows, UnitOfWork& unit, KeyGuard& guard) {
   for (const auto& job : jobs) {
     if (!result_.outdated.empty() && result_.outdated.back()->about.key == job->about.key) continue;
-    if (job->stage == Stage::committing) {
+    if (job->stage() == Stage::committing) {
       if (record(job, rows, unit, guard)) continue;
       result_.outdated.push_back(job);
       if (reached_commit_) break;  // the transaction may be aborted
-    } else if (job->stage == Stage::deferring) {
+    } else if (job->stage() == Stage::deferring) {
       job->set_aside(rows);
     } else {
       load(*job, rows, unit, guard);
@@ -167,32 +196,25 @@ void StepTransaction::carry_out(std::span<const JobPtr> jobs, JobRows& rows, Uni
 
 std::vector<JobPtr> StepTransaction::run_quick(const Workers& workers, JobRows& rows) {
   auto loaded = jobs_;
-  std::erase_if(loaded, [](const JobPtr& job) { return job->stage != Stage::loading; });
+  std::erase_if(loaded, [](const JobPtr& job) { return !job->is_loading(); });
   auto chains = chains_of(loaded);
-  const auto is_quick = [](const JobPtr& job) { return job->needs_run() && !job->state.wants_attempt; };
+  const auto is_quick = [](const JobPtr& job) { return job->needs_run() && job->stage() == Stage::loading; };
   std::erase_if(chains, [&](const auto& chain) { return !std::ranges::all_of(chain, is_quick); });
   if (chains.empty()) return {};
   for (const auto& chain : chains)
-    for (const auto& job : chain) job->stage = Stage::running;
+    for (const auto& job : chain) job->enter(Stage::running);
   const auto unfinished = workers(std::move(chains));
 
   std::vector<JobPtr> decided;
-  RowRequest request;
   std::erase_if(jobs_, [&](const JobPtr& job) {
     if (unfinished.contains(job)) return true;
-    if (job->stage != Stage::running) return false;
-    job->stage = job->state.decision ? Stage::committing : Stage::queued;
-    if (!job->state.decision) return true;
-    for (const auto& [stream, version] : job->state.decision->based_on) versions_.emplace(stream, version);
-    const auto claims = request.claims.size();
-    decided.emplace_back(job)->request(request);
-    if (request.claims.size() > claims)
-      fault_point(FaultPoint::claimed, [&](const auto& key) { return key == job->about.key; });
-    return false;
+    if (job->stage() != Stage::running) return false;
+    job->enter(job->state.decision ? Stage::committing : Stage::queued);
+    if (job->state.decision) decided.push_back(job);
+    return !job->state.decision;
   });
   rows.gate.drop_assumptions();
-  rows.claimed.assign(request.claims.size(), true);
-  last_claims_ = std::move(request.claims);
+  assume_claimed(decided, rows);
   return decided;
 }
 
@@ -222,7 +244,15 @@ void StepTransaction::load(Job& job, JobRows& rows, UnitOfWork& unit, KeyGuard& 
   for (const auto& [key, aggregate] : state.aggregates)
     for (auto [rest, end] = to_load_.equal_range(key); rest != end; ++rest)
       state.histories.insert(histories_.extract(state.streams.emplace_back(std::move(rest->second)).stream));
-  if (!state.wants_attempt) return;
+  state.admitted_at.reset();
+  if (job.stage() != Stage::attempting) return;
+  // A retry has rows that an operator or its earlier calls may change during the attempt.
+  if (!job.about.isolate && std::ranges::count(rows.calls, job.call_job(), &CallRecord::job) == 0) {
+    RowRequest request;
+    job.request(request);
+    auto& applied = state.admitted_at.emplace();
+    for (const auto& stream : request.streams) applied[stream] = rows.gate.applied_version(stream);
+  }
   job.prepare_calls(rows.now);
   if (job.is_retried_by_operator()) rows.transaction.calls().put(dismiss_refused(state.calls.records, rows.now));
   guard.begin_attempt(job, rows.now, timeout_of(job, environment_.step_limits));
@@ -231,8 +261,8 @@ void StepTransaction::load(Job& job, JobRows& rows, UnitOfWork& unit, KeyGuard& 
 bool StepTransaction::record(const JobPtr& job, JobRows& rows, UnitOfWork& unit, KeyGuard& guard) {
   auto& state = job->state;
   const bool admitted = admit(*job, rows);
-  if (admitted && has_lost_basis(*job, adopted_)) job->discard_result();
-  if ((is_own_ && (!admitted || !state.decision)) || (job->needs_run() && !job->about.may_wait)) return false;
+  if (admitted && has_lost_basis(*job, adopted_)) job->run_again(Rerun::chain);
+  if ((own_ != nullptr && (!admitted || !state.decision)) || (job->needs_run() && !job->about.may_wait)) return false;
   if (admitted && state.decision && !adopt(job, *state.decision, rows, unit)) return false;
   if (admitted && state.failure && state.failure->kind != Failure::Kind::waiting) {
     auto& reason = state.failure->reason;
@@ -244,6 +274,7 @@ bool StepTransaction::record(const JobPtr& job, JobRows& rows, UnitOfWork& unit,
   const bool has_results =
       admitted ? state.failure.has_value() : state.has_attempt && !state.cancelled && job->about.request_key.empty();
   if (has_results) close_attempt(state.calls.records, false, rows.now);
+  if (state.failure) job->write_log();
   if (!state.cancelled) job->record(rows, admitted);
   if (has_results) rows.transaction.calls().put(state.calls.records);
   guard.end_attempt(*job, admitted, rows.now);
@@ -276,8 +307,7 @@ bool StepTransaction::adopt(const JobPtr& job, const Decision& decision, JobRows
     return resources_->apply(*use) == use->result;
   };
   if (!is_current(*job, decision, rows) || !std::ranges::all_of(state.deferred.changes, holds)) {
-    state.may_defer &= state.contentions++ == 0;
-    job->discard_result();
+    job->run_again(Rerun::outdated);
     return false;
   }
   const bool blames = state.failed_commits >= environment_.tuning.commits_before_blame;
@@ -290,14 +320,15 @@ bool StepTransaction::adopt(const JobPtr& job, const Decision& decision, JobRows
     if (blames) unit.flush();
   } catch (const std::exception&) {
     reached_commit_ = true;
-    if (!state.deferred.changes.empty()) {  // the decision may rest on results that are not checked yet
-      state.may_defer = false;
-      job->discard_result();
+    if (is_optimistic_ || !state.deferred.changes.empty()) {  // it may rest on results that are not checked yet
+      job->run_again(Rerun::commit_failed);
       return false;
     }
     auto failure = current_failure(job->step_name());
     failure.run = failed_run(decision.tally, failure.step, job->shown(failure.reason));
+    auto lines = std::move(state.log);
     job->fail(std::move(failure), environment_.clock.steady(), environment_.tuning);
+    if (state.failure) state.log = std::move(lines);
     return false;
   }
   adopted_.insert(state.mark);
@@ -308,30 +339,32 @@ bool StepTransaction::adopt(const JobPtr& job, const Decision& decision, JobRows
 void StepTransaction::send_statements(Transaction& transaction) {
   if (statements_.empty()) return;
   reached_commit_ = true;
-  turn_ = environment_.sql_turns.take();
   auto [faults, failed, is_about_data] = transaction.send_deferred(statements_);
   // A lock, a time limit or a missing privilege would stop the same statement of the other jobs too.
   for (std::size_t i = 0; failed && i < statements_.size(); ++i)
-    if (i == *failed || (!is_about_data && statements_[i]->table == statements_[*failed]->table)) faults.push_back(i);
+    if (i == *failed || (!is_about_data && statements_[i]->write.table == statements_[*failed]->write.table))
+      faults.push_back(i);
   for (const auto index : faults)
-    if (std::exchange(authors_[index]->state.may_defer, false))
-      result_.outdated.emplace_back(authors_[index])->discard_result();
+    if (authors_[index]->state.decision)  // else its statements are gone
+      result_.outdated.emplace_back(authors_[index])
+          ->run_again(statements_[index]->repeats_query && !failed ? Rerun::rows_changed : Rerun::wrong_prediction);
 }
 
 void StepTransaction::commit(JobRows& rows, UnitOfWork& unit) {
   auto& transaction = rows.transaction;
-  const auto only_loads = [](const JobPtr& job) { return job->stage == Stage::loading && !job->state.wants_attempt; };
+  const auto only_loads = [](const JobPtr& job) { return job->stage() == Stage::loading; };
   if (!std::ranges::all_of(jobs_, only_loads)) {
     reached_commit_ = true;
-    if (!resources_->settlement().resources.empty()) transaction.quantities().write(resources_->settlement());
-    if (!last_claims_.empty()) transaction.inbox().claim_last(environment_.part.name(), last_claims_);
     unit.flush_last();
+    if (!last_claims_.empty()) transaction.inbox().claim_last(environment_.part.name(), last_claims_);
     store_step_records(transaction, unit.tally());
     rows.gate.store();
     if (!rows.new_pending.empty()) transaction.pending().put_waiting(environment_.part.name(), rows.new_pending);
     if (!rows.new_responses.empty()) transaction.idempotency().put(rows.new_responses, response_retention);
     if (!rows.executed_commands.empty())
       transaction.idempotency().put(rows.executed_commands, executed_command_retention);
+    // Last, because other transactions wait for these rows.
+    if (!resources_->settlement().resources.empty()) transaction.quantities().write(resources_->settlement());
     reach(&JobSource::Traits::before_commit);
     result_.recorded = transaction.commit();
     reach(&JobSource::Traits::after_commit);
@@ -340,8 +373,10 @@ void StepTransaction::commit(JobRows& rows, UnitOfWork& unit) {
     result_.tally = std::move(unit.tally());
   }
   for (const auto& mark : adopted_) *mark = true;
-  for (const auto& job : jobs_)
-    job->stage = job->stage != Stage::loading ? Stage::done : job->needs_run() ? Stage::running : Stage::queued;
+  for (const auto& job : jobs_) {
+    job->enter(!job->is_loading() ? Stage::done : job->needs_run() ? Stage::running : Stage::queued);
+    if (job->stage() == Stage::done && !job->state.cancelled && !job->state.not_admitted) job->write_log();
+  }
   const std::scoped_lock cache(environment_.cache_mutex);
   for (auto& [key, aggregate] : unit.take_aggregates()) {
     const auto bytes = aggregate.facts.aggregate_bytes();
@@ -351,7 +386,7 @@ void StepTransaction::commit(JobRows& rows, UnitOfWork& unit) {
 
 void StepTransaction::reach(FaultPoint JobSource::Traits::* point) const {
   for (const auto& job : jobs_)
-    if (job->stage != Stage::loading && !job->state.cancelled)
+    if (!job->is_loading() && !job->state.cancelled)
       fault_point(job->source.traits.*point, [&](const auto& key) { return key == job->about.key; });
 }
 

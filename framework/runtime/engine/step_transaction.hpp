@@ -8,9 +8,9 @@ namespace quadrille::runtime {
 /// the jobs that have a result, and loads the others for their runs. No step runs in it.
 class StepTransaction {
  public:
-  /// Removes the jobs that cannot take part from `jobs`. `is_own`: the transaction has the SQL of the only job.
-  StepTransaction(StepEnvironment& environment, std::vector<JobPtr>& jobs, bool is_own)
-      : environment_(environment), jobs_(jobs), is_own_(is_own) {}
+  /// Removes the jobs that cannot take part from `jobs`. `own` is that of the only job, or null.
+  StepTransaction(StepEnvironment& environment, std::vector<JobPtr>& jobs, const StepSession::OwnTransaction* own)
+      : environment_(environment), jobs_(jobs), own_(own) {}
 
   struct Result {
     bool committed = false;
@@ -30,6 +30,10 @@ class StepTransaction {
  private:
   void select(KeyGuard& guard);
   [[nodiscard]] JobRows read(Transaction& transaction, UnitOfWork& unit, TimePoint now);
+  /// What read() would find for the only job, as long as it has its attempt.
+  [[nodiscard]] JobRows assume(Transaction& transaction, UnitOfWork& unit, TimePoint now);
+  /// The claims of these jobs are left to the commit, which fails if one is taken.
+  void assume_claimed(std::span<const JobPtr> decided, JobRows& rows);
   void carry_out(std::span<const JobPtr> jobs, JobRows& rows, UnitOfWork& unit, KeyGuard& guard);
   /// Returns the loaded jobs that can be recorded now.
   [[nodiscard]] std::vector<JobPtr> run_quick(const Workers& workers, JobRows& rows);
@@ -45,7 +49,8 @@ class StepTransaction {
 
   StepEnvironment& environment_;
   std::vector<JobPtr>& jobs_;
-  const bool is_own_;
+  const StepSession::OwnTransaction* const own_;
+  const bool is_optimistic_ = own_ != nullptr && own_->is_optimistic;
   std::map<StreamName, std::uint64_t> versions_;  ///< of the decisions' aggregates, with the events so far
   std::multimap<std::string, StreamRest> to_load_;
   std::map<StreamName, History> histories_;
@@ -55,7 +60,6 @@ class StepTransaction {
   std::vector<std::pair<std::string, JobPtr>> resource_users_;
   std::vector<const DeferredStatement*> statements_;
   std::vector<JobPtr> authors_;  ///< of these
-  std::shared_ptr<void> turn_;
   bool reached_commit_ = false;
   Result result_;
 };

@@ -19,6 +19,7 @@ struct Tuning {
   std::size_t max_batch_keys = 500;         ///< each needs a place in PostgreSQL's shared lock table
   std::size_t max_batch_bytes = 4U << 20U;  ///< a batch copies its events, and libpq never shrinks its buffers
   Milliseconds second_batch_after{500};     ///< concurrent batches would wait for each other's resources
+  Milliseconds backlog_pause{20};           ///< between small batches while many steps wait for a connection
   Milliseconds idle_event_wait{50};         ///< events that start no step wait this long for a batch,
   std::size_t enough_idle_events = 32;      ///< or for this number, which is below a consumer's window
 
@@ -33,12 +34,17 @@ struct Tuning {
   std::function<bool()> finishes_in_time{};
 
   // SQL
-  int reserved_connections = 4;             ///< for batches, the leases, the relay and steps that make no call
-  std::size_t max_assumed_rows = 200;       ///< ends a loop that waits for an empty result of RETURNING 1
-  Milliseconds longest_lock_timeout{1600};  ///< see lock_timeout_after()
+  int reserved_connections = 4;                ///< for batches, the leases, the relay and steps that make no call
+  std::uint32_t runs_under_attempt = 100;      ///< after a run that needed its own transaction
+  std::uint32_t runs_with_early_locks = 1000;  ///< after a run whose query did not hold
+  Milliseconds slow_statement{50};             ///< it leaves a connection to others, and no batch repeats it
+  std::size_t max_assumed_rows = 200;          ///< ends a loop that waits for an empty result of RETURNING 1
+  Milliseconds longest_lock_timeout{1600};     ///< see lock_timeout_after()
 
   // Reruns
+  std::size_t max_held_log_lines = 1000;   ///< of one run; further ones are written at once
   std::uint32_t free_contentions = 5;      ///< further ones are failed attempts
+  std::uint32_t free_changed_reads = 50;   ///< the same; each of them adds a lock to the next run
   std::uint32_t free_busy_runs = 12;       ///< the same; they take about half a minute
   std::uint32_t commits_before_blame = 2;  ///< then a job's writes are checked separately, to find the job at fault
 

@@ -25,10 +25,11 @@ void Engine::watch(const std::stop_token& stopping) {
   while (!stopping.stop_requested()) {
     if (const auto* site = CrashWitness::crash()) {
       JobPtr uncounted;
-      for (const auto& task : tasks_)
-        if (task.run != nullptr && &task.run->job->about == &site->job && !task.is_abandoned &&
-            !task.run->job->state.has_attempt)
-          uncounted = task.run->job;
+      for (const auto& task : tasks_) {
+        if (task.run == nullptr || &task.run->job->about != &site->job) continue;
+        task.run->session.release_log();
+        if (!task.is_abandoned && !task.run->job->state.has_attempt) uncounted = task.run->job;
+      }
       lock.unlock();
       return record_crash(*site, uncounted);
     }
@@ -60,11 +61,15 @@ void Engine::watch_task(Task& task) {
     auto others = std::exchange(task.jobs, {job});
     std::erase(others, job);
     task.next = 0;
-    for (const auto& other : others) other->state.may_follow = false;
+    for (const auto& other : others) {
+      other->leave_chain();
+      other->enter(Stage::queued);
+    }
     scheduler_.settle(others);
   }
   auto own = elapsed >= timeout || phase_ == Phase::aborting ? task.run->session.abandon() : nullptr;
   if (!own) return;
+  task.run->session.release_log();
   task.is_abandoned = true;
   ++abandoned_;
   const auto step = job->step_name();
@@ -147,6 +152,7 @@ void Engine::sample() {
         settings_.step_limits.contains(step) && settings_.step_limits.at(step).timeout != StepLimit{}.timeout;
     if (elapsed < (has_own_timeout ? timeout : hanging_after)) continue;
     ++counts[step].hanging;
+    task.run->session.release_log();
     if (task.is_reported && elapsed <= longest) continue;
     const auto text =
         step_text(job) + " has not returned for " + std::to_string(elapsed / std::chrono::seconds(1)) + " s";

@@ -62,7 +62,7 @@ void Engine::run_chain(TaskRef task) {
     if (task->waiter) ++task->waiter->runs;
     if (job->state.decision || result->has_called)
       profiles_.observe(*job, now - run.began - result->database_time, result->has_called);
-    if (result->own) profiles_.restart_trial(*job);
+    if (result->own) note_own_transaction(*job, result->own_reason);
     if (result->error && job->needs_run()) try {
         std::rethrow_exception(result->error);
       } catch (const Error& error) {
@@ -73,8 +73,8 @@ void Engine::run_chain(TaskRef task) {
   } while (job->state.decision && !result->own && ++task->next < task->jobs.size());
   auto jobs = std::exchange(task->jobs, {});
   if (result && job->state.decision) job->state.aggregates = std::move(chain.aggregates);
-  if (result && (result->own || !job->state.may_follow))  // the rest of the chain is likely to need the same
-    for (const auto& other : jobs) other->state.may_follow = false;
+  if (result && (result->own || job->mode() > Mode::following))  // the rest of the chain is likely to need the same
+    for (const auto& other : jobs) other->leave_chain();
   if (const auto waiter = task->waiter; waiter && !waiter->has_left && !task->is_slow) {
     for (const auto& finished : jobs) waiter->unfinished.erase(finished);
     tasks_.erase(task);
@@ -93,7 +93,7 @@ void Engine::run_chain(TaskRef task) {
     store_answers(std::span(&job, 1));
     if (result->own) {
       std::erase(jobs, job);
-      job->stage = Stage::committing;
+      job->enter(Stage::committing);
       transact(std::span(&job, 1), std::move(result->own));
     }
     settle(jobs);
@@ -102,6 +102,15 @@ void Engine::run_chain(TaskRef task) {
   abandoned_ -= task->is_abandoned ? 1 : 0;
   tasks_.erase(task);
   start_batch();
+}
+
+void Engine::note_own_transaction(const Job& job, const char* reason) {
+  const auto step = job.step_name();
+  profiles_.note_own_transaction(job);
+  context_.instruments.metrics.add(telemetry::Counter::own_transactions, {step, reason});
+  if (reported_reasons_.emplace(step, reason).second)
+    context_.log.info("step " + step + " uses a transaction of its own, which is slower than a shared one: " + reason,
+                      {.step = step});
 }
 
 void Engine::change_attempts(const char* what, const std::function<void(KeyLocks&)>& change) const try {

@@ -27,6 +27,7 @@ class Gate {
   /// `names`: a wait_name for each aggregate of the message. It may pass the waiting messages that conflict with none.
   [[nodiscard]] Verdict judge(const StreamName& stream, std::uint64_t version,
                               std::span<const std::string> names) const;
+  [[nodiscard]] std::uint64_t applied_version(const StreamName& stream) const;
   void pass(const StreamName& stream, std::uint64_t version);
   /// Judges later versions as if this one had passed, but stores nothing.
   void assume_passed(const StreamName& stream, std::uint64_t version) { assumed_[stream] = version; }
@@ -46,8 +47,6 @@ class Gate {
   void store();
 
  private:
-  [[nodiscard]] std::uint64_t applied_version(const StreamName& stream) const;
-
   Transaction& transaction_;
   std::string consumer_;
   std::map<StreamName, std::uint64_t> applied_;

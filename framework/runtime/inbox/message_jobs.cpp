@@ -187,7 +187,7 @@ Delivery DeliveryJob::receipt() const {
 void DeliveryJob::request(RowRequest& rows) {
   if (content_.event) rows.streams.insert(event().stream);
   request_command(rows);
-  if (stage == Stage::loading) return;  // the claim commits with the result; the version check finds duplicates
+  if (is_loading()) return;  // the claim commits with the result; the version check finds duplicates
   claim_ = rows.claims.size();
   rows.claims.push_back({about.id, content_.event ? event().recorded_at : TimePoint{}});
 }
@@ -197,7 +197,7 @@ bool DeliveryJob::admit(JobRows& rows) {
   replaces_copy_ = state.has_attempt && judge(rows) == Gate::Verdict::behind &&
                    rows.transaction.pending().find_waiting(rows.speaker.participant, about.id);
   if (replaces_copy_) rows.gate.release(stream(), version());
-  return (stage == Stage::loading || is_claimed(rows)) && content_.event && judge(rows) == Gate::Verdict::next &&
+  return (is_loading() || is_claimed(rows)) && content_.event && judge(rows) == Gate::Verdict::next &&
          !engine_.handler().leaves(event());
 }
 

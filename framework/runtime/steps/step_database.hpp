@@ -32,6 +32,8 @@ class StepDatabase {
   /// Writes rows of the framework under the key lock, possibly after the step has returned and more than once. The
   /// operation throws Contention if what the step has read no longer holds.
   virtual void write(const std::function<void(Transaction&)>& operation) { use(operation); }
+  /// Writes a line of the step's log, unless the run is discarded.
+  virtual void log(std::function<void()> write_line) { write_line(); }
   /// From now on the step does what a second run would not repeat exactly, so none of its changes is deferred.
   virtual void defer_nothing() {}
   /// The step is about to call another system. Throws if it has to start again under an attempt.

@@ -15,9 +15,6 @@ inline constexpr const char* schema =
     "GRANT ALL ON counter, entries TO PUBLIC";
 
 struct Bookkeeper : steps::Bookkeeper {
-  /// Whether Read leaves its row unlocked until it writes.
-  bool reads_without_lock = true;
-
   Written write(const shop::order::v1::OrderPlaced&, Step& step) override {
     step.query("UPDATE counter SET number = number + 1");
     return enter<Written>(step, std::nullopt);
@@ -29,7 +26,7 @@ struct Bookkeeper : steps::Bookkeeper {
     return enter<Locked>(step, read_and_write(step, true));
   }
   Copied read(const shop::order::v1::OrderConfirmed&, Step& step) override {
-    return enter<Copied>(step, read_and_write(step, !reads_without_lock));
+    return enter<Copied>(step, read_and_write(step, false));
   }
   /// The first statement finds no row, although a deferred one is assumed to.
   Probed probe(const shop::order::v1::OrderRejected&, Step& step) override {

@@ -1,63 +1,14 @@
 // Steps whose SQL and counted resources are deferred to a shared transaction.
-#include "kiosk/kiosk.steps.hpp"
+#include "ports/step_sql.hpp"
 #include "postgres/postgres_store.hpp"
-#include "support/patterns/make.hpp"
-#include "system/patterns/real_calls.hpp"
+#include "system/patterns/scripted_sales.hpp"
 
 #include <random>
 
 namespace patterns {
 namespace {
 
-class DeferredSql : public PatternSystem {
- protected:
-  static constexpr int sales = 80;
-  /// Returns whether the sale is charged.
-  using Code = std::function<bool(Step&, int sale)>;
-
-  void SetUp() override {
-    prepare({"kiosk"});
-    create("CREATE TABLE sales (id int PRIMARY KEY); CREATE TABLE tally AS SELECT 0 AS n");
-  }
-  void create(const std::string& statements) {
-    sql("kiosk", statements + "; GRANT ALL ON ALL TABLES IN SCHEMA public TO PUBLIC");
-  }
-
-  /// Runs the code as step Charge for a few sales, and then for the others at once.
-  template <class Base = kiosk::steps::Kiosk>
-  void sell(const Code& code) {
-    struct Scripted : Base {
-      kiosk::Opened open(const kiosk::OpenSale&, Step&) override { return {}; }
-      kiosk::Refunded refund(const kiosk::SoldOut&, Step&) override { return {}; }
-      kiosk::Mailed mail(const kiosk::Shipped&, Step&) override { return {}; }
-      kiosk::Returned take_back(const kiosk::ReturnItem&, Step&) override { return {}; }
-      typename Base::ChargeResult charge(const kiosk::Opened& sale, Step& step) override {
-        if (code(step, std::stoi(sale.id()))) return kiosk::Charged{};
-        return kiosk::Declined{};
-      }
-      typename Base::ShipResult ship(const kiosk::Charged&, Step&) override { return kiosk::SoldOut{}; }
-      Code code;
-    } service;
-    service.code = code;
-    Runtime runtime(service,
-                    {{"nats-url", system_->nats_url("kiosk")}, {"database-url", system_->service_url("kiosk")}});
-    runtime.start();
-    for (const auto& [first, end] : {std::pair(0, 10), std::pair(10, sales)}) {
-      std::vector<std::jthread> clients;
-      for (int sale = first; sale < end; ++sale)
-        clients.emplace_back([&, id = std::to_string(sale)] {
-          EXPECT_TRUE(eventually([&] {
-            try {
-              return runtime.submit("Open", make<kiosk::OpenSale>("id: '" + id + "'"), id).key == id;
-            } catch (const CommandRefused&) {
-              return false;
-            }
-          }));
-        });
-      ASSERT_TRUE(records("kiosk", "Charged|Declined", end)) << runtime.failure();
-    }
-  }
-};
+using DeferredSql = ScriptedSales;
 
 TEST_F(DeferredSql, WritesAfterCallsHoldNoConnection) {
   std::atomic<int> writes = 0;
@@ -133,10 +84,10 @@ TEST_F(DeferredSql, StepThatQueriesBeforeItsCallCatchesTheErrorOfItsWrite) {
 TEST_F(DeferredSql, SlowWritesLeaveTheSharedTransaction) {
   create("CREATE FUNCTION slow() RETURNS int LANGUAGE sql STABLE AS $$ SELECT 1 FROM pg_sleep(0.3) $$");
   const auto store = postgres::connect({.url = system_->service_url("kiosk")});
-  const DeferredStatement write{"INSERT INTO tally VALUES (slow())", {}, "tally"};
-  EXPECT_TRUE(store->is_plain(shape_of(write.text)));
+  const DeferredStatement write{"INSERT INTO tally VALUES (slow())", {}, {"tally"}};
+  EXPECT_TRUE(store->inspect(write.text, true).is_plain);
   EXPECT_TRUE(store->begin()->send_deferred(std::vector(20, &write)).failed);
-  EXPECT_FALSE(store->is_plain(shape_of(write.text)));
+  EXPECT_FALSE(store->inspect(write.text, true).is_plain);
 }
 
 TEST_F(DeferredSql, ScarceStockIsSoldExactlyAndAStepSeesItsOwnWrites) {
@@ -218,12 +169,12 @@ TEST_F(DeferredSql, CatalogDecidesWhichStatementsArePlain) {
   const auto store = postgres::connect({.url = system_->service_url("kiosk")});
   for (const auto* text : {"INSERT INTO sales VALUES (1) ON CONFLICT DO NOTHING", "/* a */ update stamped SET id = 1",
                            "DELETE FROM tally", "WITH a AS (TABLE \"Signed\") SELECT now() FROM a, late, acting"})
-    EXPECT_TRUE(store->is_plain(shape_of(text))) << text;
+    EXPECT_TRUE(store->inspect(text, true).is_plain) << text;
   for (const auto* text :
        {"DELETE FROM \"Signed\"", "DELETE FROM parents", "INSERT INTO late VALUES (1)", "SELECT ACT()",
         "INSERT INTO acting DEFAULT VALUES", "SELECT * FROM free", "SELECT pg_notify('a', '')",
         "SELECT FROM quadrille.holds", "UPDATE tally SET n = pg_try_advisory_xact_lock(1)::int"})
-    EXPECT_FALSE(store->is_plain(shape_of(text))) << text;
+    EXPECT_FALSE(store->inspect(text, true).is_plain) << text;
   EXPECT_FALSE(store->begin()->query_alone("SELECT * FROM locking", {}));
 }
 
@@ -247,7 +198,7 @@ TEST_F(DeferredSql, ShapeOfAStatementHoldsWhateverSeparatesItsWords) {
       text += c == ' ' ? gaps.at(random() % gaps.size())
                        : std::string(1, random() % 2 == 0 ? c : static_cast<char>(std::tolower(c)));
     const auto kind = shape_of(text).kind;
-    if (kind == SqlShape::Kind::other) continue;
+    if (kind == SqlShape::Kind::other || shape_of(text).names.contains("key")) continue;  // that lock lets updates pass
     try {
       const auto transaction = store->begin();
       EXPECT_TRUE(kind == SqlShape::Kind::query ? transaction->query_alone(text, {}).has_value()

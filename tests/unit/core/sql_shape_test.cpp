@@ -1,5 +1,6 @@
 #include "core/sql_shape.hpp"
 
+#include "core/sql_locks.hpp"
 #include "core/sql_tokens.hpp"
 
 #include <gtest/gtest.h>
@@ -59,6 +60,16 @@ TEST(SqlShape, FindsTheTablesThatAreRead) {
   EXPECT_EQ(sources_of("DELETE FROM t USING u WHERE id IN (TABLE v)"), "u u;v v;");
 }
 
+TEST(SqlLocks, AreDerivedFromQueriesAndWrites) {
+  EXPECT_EQ(with_row_locks("SELECT n FROM a, t x; -- why", "t"), "SELECT n FROM a, t x FOR NO KEY UPDATE OF x");
+  EXPECT_EQ(lock_targets("UPDATE s.t SET n = $2, m = $1 FROM a JOIN b USING (k) WHERE id >= $1 RETURNING $3"),
+            "SELECT count(*) FROM (SELECT 1, $2::text, $3::text FROM  s.t,  a JOIN b USING (k) WHERE  id >= $1 "
+            "FOR NO KEY UPDATE OF t) AS t");
+  EXPECT_EQ(lock_targets("DELETE FROM t x USING u;"),
+            "SELECT count(*) FROM (SELECT 1 FROM  t x,  u FOR NO KEY UPDATE OF x) AS t");
+  EXPECT_EQ(lock_targets("INSERT INTO t VALUES (1)"), "");
+}
+
 TEST(SqlTokens, StayWithinAnyText) {
   constexpr std::array pieces{
       "'",    "\"",   "E'", "\\", "$", "$a$", "$$",   "$1", "/*",    "*/",      "--",     "\n",     " ",
@@ -76,6 +87,7 @@ TEST(SqlTokens, StayWithinAnyText) {
       rest = token.data() + token.size();
     }
     ASSERT_LE(rest, text.data() + text.size()) << text;
+    ASSERT_EQ(lock_targets(text).empty(), !tokens[0].is_any({"update", "delete"})) << text;
     ASSERT_LE(shape_of(text).end, text.size()) << text;
   }
 }

@@ -47,6 +47,11 @@ TEST(Scheduler, KeepsOrderExclusionAndLimitsUnderRandomSchedules) {
     std::map<std::string, std::vector<JobPtr>> added;
     std::map<std::string, std::vector<JobPtr>> done;
     std::vector<std::vector<JobPtr>> running;
+    const auto give_back = [&](const std::vector<JobPtr>& jobs) {
+      for (const auto& job : jobs)
+        if (job->stage() != Stage::done) job->enter(Stage::queued);
+      scheduler.settle(jobs);
+    };
     for (int round = 0; round < 3000 && (round < 60 || scheduler.size() > 0); ++round) {
       const auto key = std::to_string(random() % 6);
       const std::string step = std::array{"Slow", "Fast", "Fast", ""}[random() % 4];
@@ -57,12 +62,12 @@ TEST(Scheduler, KeepsOrderExclusionAndLimitsUnderRandomSchedules) {
       std::vector<JobPtr> loaded;
       std::vector<JobPtr> others;
       for (const auto& job : scheduler.take({1 + random() % 8}, {})) {
-        job->state.has_attempt |= job->stage == Stage::loading && job->state.wants_attempt;
-        (commits && job->stage == Stage::loading ? loaded : others).push_back(job);
-        if (commits && job->stage == Stage::committing) done[job->about.key].emplace_back(job)->stage = Stage::done;
+        job->state.has_attempt |= job->stage() == Stage::attempting;
+        (commits && job->is_loading() ? loaded : others).push_back(job);
+        if (commits && job->stage() == Stage::committing) done[job->about.key].emplace_back(job)->enter(Stage::done);
         if (!commits && random() % 2 == 0) job->fail({.kind = Failure::Kind::contention}, {}, {});
       }
-      scheduler.settle(others);
+      give_back(others);
       std::ranges::copy(chains_of(loaded), std::back_inserter(running));
 
       std::map<std::string_view, const void*> users;
@@ -78,7 +83,7 @@ TEST(Scheduler, KeepsOrderExclusionAndLimitsUnderRandomSchedules) {
         if (random() % 5 == 0) break;
         job->state.decision.emplace();
       }
-      scheduler.settle(running.back());
+      give_back(running.back());
       running.pop_back();
     }
     ASSERT_EQ(done, added);

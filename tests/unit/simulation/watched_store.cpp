@@ -214,6 +214,10 @@ class WatchedTransaction final : public Transaction {
                                                  std::span<const std::string> parameters) override {
     return sql(statement, parameters);
   }
+  std::optional<std::vector<SqlRow>> try_step_sql(std::string_view statement,
+                                                  std::span<const std::string> parameters) override {
+    return sql(statement, parameters);
+  }
   DeferredFaults send_deferred(std::span<const DeferredStatement* const> statements) override {
     DeferredFaults faults;
     for (std::size_t i = 0; i < statements.size(); ++i)

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "ports/store.hpp"
+#include "ports/step_sql.hpp"
 #include "unit/simulation/flaw.hpp"
 #include "unit/simulation/ledger.hpp"
 
@@ -23,8 +23,8 @@ class WatchedStore final : public quadrille::Store {
   [[nodiscard]] quadrille::TimePoint now() override { return inner_.now(); }
   /// From now on, the statements that are plain in this database are deferred. The memory store alone defers none.
   void defer_sql_like(quadrille::Store& database) { database_ = &database; }
-  [[nodiscard]] bool is_plain(const quadrille::SqlShape& statement) override {
-    return database_ != nullptr && database_->is_plain(statement);
+  [[nodiscard]] quadrille::SqlEffects inspect(std::string_view statement, bool may_connect) override {
+    return (database_ != nullptr ? *database_ : inner_).inspect(statement, may_connect);
   }
   void ring() override { inner_.ring(); }
   bool await_ring(std::chrono::milliseconds longest) override { return inner_.await_ring(longest); }

@@ -1,0 +1,37 @@
+#pragma once
+
+#include "core/sql_shape.hpp"
+#include "ports/store.hpp"
+
+namespace quadrille {
+
+/// What a statement of a step does, including what it does through views, functions and triggers.
+struct SqlEffects {
+  SqlShape shape{};
+  /// A query or write that neither changes its session nor depends on which transaction runs it.
+  bool is_plain = false;
+  bool is_contained = false;  ///< it leaves nothing in its session, and no constraint to check
+  bool is_lockable = false;   ///< a locking clause would lock all rows that its result depends on
+  bool may_see_resources = true;
+  std::set<std::string> reads{};  ///< the tables that it reads without a lock
+  std::set<SqlWrite> writes{};
+};
+
+/// A plain statement of a step, which is sent in the transaction that commits the step.
+struct DeferredStatement {
+  std::string text;
+  std::vector<std::string> parameters;
+  SqlWrite write;              ///< its own, or the one that follows
+  std::vector<SqlRow> rows{};  ///< the result that the step has relied on
+  bool takes_turn = false;     ///< see Transaction::lock_table()
+  bool repeats_query = false;
+};
+
+/// The deferred statements that did not have the expected result, by their indexes.
+struct DeferredFaults {
+  std::vector<std::size_t> changed;
+  std::optional<std::size_t> failed;
+  bool is_about_data = false;  ///< so the same statement may succeed with other parameters
+};
+
+}  // namespace quadrille

@@ -1,0 +1,96 @@
+#include "postgres/table_uses.hpp"
+
+#include "core/sql_tokens.hpp"
+
+namespace quadrille::postgres {
+
+// Objects from oid 16384 on are not built in. It takes no lock on them, so a migration cannot block it.
+const char* const TableUses::query = R"(
+WITH functions AS (
+  SELECT p.oid, proname, prosrc FROM pg_catalog.pg_proc p JOIN pg_catalog.pg_language l ON l.oid = prolang
+  WHERE p.oid >= 16384 AND lanname IN ('sql', 'plpgsql') AND pronamespace <> 'quadrille'::regnamespace
+), views AS (
+  SELECT r.oid, relname, ev_action FROM pg_catalog.pg_rewrite r JOIN pg_catalog.pg_class c ON c.oid = ev_class
+  WHERE r.oid >= 16384 AND relkind = 'v'
+), uses (name, used) AS (
+  SELECT relname, refobjid FROM views JOIN pg_catalog.pg_depend ON classid = 'pg_rewrite'::regclass AND objid = oid
+  UNION SELECT proname, refobjid FROM functions JOIN pg_catalog.pg_depend ON classid = 'pg_proc'::regclass AND objid = oid
+  UNION SELECT relname, inhparent FROM pg_catalog.pg_inherits JOIN pg_catalog.pg_class ON oid = inhrelid
+    WHERE relkind IN ('r', 'p') AND relnamespace <> 'quadrille'::regnamespace
+)
+SELECT proname, 'body', prosrc FROM functions
+UNION ALL SELECT name, 'base', relname::text FROM uses JOIN pg_catalog.pg_class ON oid = used WHERE relname <> name
+UNION ALL SELECT name, 'function', proname::text FROM uses JOIN functions ON oid = used
+UNION ALL SELECT relname, 'trigger', proname::text FROM pg_catalog.pg_trigger JOIN functions f ON f.oid = tgfoid
+  JOIN pg_catalog.pg_class c ON c.oid = tgrelid
+UNION ALL SELECT relname, '', '' FROM views WHERE ev_action::text ~ ':(hasSubLinks true|cteList \()'
+UNION ALL SELECT DISTINCT proname, '', '' FROM pg_catalog.pg_proc WHERE prokind = 'a')";
+
+TableUses::TableUses(const Rows& catalog) {
+  for (std::size_t i = 0; i < catalog.size(); ++i) {
+    auto& definition = definitions_[catalog.text(i, 0)];
+    const auto kind = catalog.view(i, 1);
+    if (kind == "body") definition.bodies.push_back(shape_of(catalog.view(i, 2)));
+    if (kind == "base") definition.bases.push_back(catalog.text(i, 2));
+    if (kind == "function") definition.functions.push_back(catalog.text(i, 2));
+    if (kind == "trigger") definition.triggers.push_back(catalog.text(i, 2));
+    definition.hides_rows |= kind.empty();
+  }
+}
+
+struct TableUses::Walk {
+  const TableUses& catalog;
+  SqlEffects& effects;
+  std::vector<const SqlShape*>& bodies;
+  std::set<std::string> called{};
+
+  [[nodiscard]] const Definition& of(const std::string& name) const {
+    static const Definition none;
+    const auto found = catalog.definitions_.find(name);
+    return found == catalog.definitions_.end() ? none : found->second;
+  }
+  void run(const SqlShape& shape) {
+    effects.may_see_resources |= shape.names.contains("quadrille") || shape.names.contains("execute");
+    for (const auto& source : shape.sources) read(source.table, shape.locks_rows);
+    for (const auto& function : shape.functions) call(function);
+    for (const auto& one : shape.writes) write(one);
+  }
+  void read(const std::string& table, bool locks = false) {
+    effects.may_see_resources |= table == "quantities" || table == "holds";
+    if (!locks && !effects.reads.insert(table).second) return;
+    if (locks && !called.insert("locks " + table).second) return;
+    effects.is_lockable &= !of(table).hides_rows;
+    for (const auto& base : of(table).bases) read(base, locks);
+    for (const auto& function : of(table).functions) call(function);
+  }
+  void call(const std::string& function) {
+    if (!called.insert(function).second) return;
+    const auto& definition = of(function);
+    effects.is_lockable &= !definition.hides_rows;
+    for (const auto& body : definition.bodies) {
+      effects.is_lockable &= body.sources.empty() && definition.bases.empty();
+      run(*bodies.emplace_back(&body));
+      for (const auto& base : definition.bases) read(base);  // of a body that the server stores parsed
+    }
+  }
+  void write(const SqlWrite& one) {
+    effects.may_see_resources |= one.table == "quantities" || one.table == "holds";
+    if (!effects.writes.insert(one).second) return;
+    for (const auto& base : of(one.table).bases) write({base, one.kind, one.name});
+    for (const auto& trigger : of(one.table).triggers) call(trigger);
+  }
+};
+
+SqlEffects TableUses::effects_of(std::string_view statement, std::vector<const SqlShape*>& bodies) const {
+  SqlEffects effects{.shape = shape_of(statement), .may_see_resources = false};
+  effects.is_lockable = effects.shape.is_simple;
+  Walk walk{*this, effects, bodies};
+  walk.run(effects.shape);
+  if (effects.shape.verb == "do") {
+    const SqlTokens tokens(statement);
+    for (std::size_t i = 0; i < tokens.size(); ++i) walk.run(shape_of(tokens[i].value));
+  }
+  return effects;
+}
+
+}  // namespace quadrille::postgres

@@ -1,0 +1,106 @@
+// Steps whose SQL needs a transaction of its own, and steps that run again.
+#include "system/patterns/scripted_sales.hpp"
+
+namespace patterns {
+namespace {
+
+using OwnTransaction = ScriptedSales;
+
+TEST_F(OwnTransaction, IsCountedAndRunsTheStepOnce) {
+  supply("kiosk", "('pens', 1000)");
+  std::atomic<int> runs = 0;
+  sell([&](Step& step, int sale) {
+    ++runs;
+    return step.query<int>("INSERT INTO sales VALUES ($1) RETURNING id", sale).size() == 1 && step.take("pens", 1);
+  });
+  EXPECT_EQ(counted("step_own_transactions_total", "returning"), runs);
+  EXPECT_EQ(counted("step_reruns_total"), runs - sales);
+  EXPECT_EQ(counted("step_reruns_total"), counted("step_reruns_total", "busy"));
+  EXPECT_EQ(total("kiosk", "pens"), 1000 - sales);
+}
+
+TEST_F(OwnTransaction, SellsAScarceResourceExactly) {
+  supply("kiosk", "('pens', 30)");
+  sell([](Step& step, int sale) {
+    if (sale % 2 == 0 && !step.take("pens", 1)) return false;
+    step.query("INSERT INTO sales VALUES ($1) RETURNING id", sale);
+    if (sale % 3 == 0) step.query("SELECT FROM quadrille.quantities");
+    if (sale % 2 == 0 || step.take("pens", 1)) return true;
+    step.undo_sql();
+    return false;
+  });
+  EXPECT_EQ(events("kiosk", "Charged"), 30);
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales"), 30);
+  EXPECT_EQ(total("kiosk", "pens"), 0);
+}
+
+TEST_F(OwnTransaction, DoesNotCommitWithoutItsAttempt) {
+  std::atomic<int> runs = 0;
+  sell([&](Step& step, int sale) {
+    const int run = sale == 3 ? ++runs : 0;
+    step.query("INSERT INTO sales VALUES ($1) RETURNING id", sale == 3 ? 1000 + run : sale);
+    if (run != 1) return true;
+    pqxx::connection other(system_->owner_url("kiosk"));
+    pqxx::nontransaction(other).exec("DELETE FROM quadrille.attempts WHERE key = '3'");
+    return true;
+  });
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales WHERE id = 1001"), 0);
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales"), sales);
+}
+
+TEST_F(OwnTransaction, OlderClassRunsNoCodeAfterARejectedWrite) {
+  sql("kiosk", "ALTER TABLE sales ADD CHECK (id % 2 = 0)");
+  std::atomic<int> wrong = 0;
+  sell<kiosk::Kiosk>([&](Step& step, int sale) {
+    try {
+      step.query("INSERT INTO sales VALUES ($1)", sale);
+    } catch (const SqlError&) {
+      return false;
+    }
+    wrong += sale % 2;
+    return true;
+  });
+  EXPECT_EQ(wrong, 0);
+  EXPECT_EQ(events("kiosk", "Charged"), sales / 2);
+  EXPECT_GE(counted("step_own_transactions_total", "older_class"), sales);
+}
+
+TEST_F(OwnTransaction, DiscardedRunLeavesNoLineInTheLog) {
+  sql("kiosk", "ALTER TABLE sales ADD CHECK (id % 2 = 0)");
+  ::testing::internal::CaptureStderr();
+  sell([](Step& step, int sale) {
+    try {
+      step.query("INSERT INTO sales VALUES ($1)", sale);
+      step.log().info("sold <", sale, ">");
+    } catch (const SqlError&) {
+      step.log().info("refused <", sale, ">");
+    }
+    return true;
+  });
+  const auto log = ::testing::internal::GetCapturedStderr();
+  for (int sale = 0; sale < sales; ++sale) {
+    const auto mark = " <" + std::to_string(sale) + ">";
+    EXPECT_NE(log.find((sale % 2 == 0 ? "sold" : "refused") + mark), std::string::npos) << sale;
+    EXPECT_EQ(log.find(mark), log.rfind(mark)) << sale;
+  }
+  EXPECT_GE(counted("step_reruns_total", "wrong_prediction"), sales / 2);
+}
+
+/// The slow queries end only when all other sales have committed, so any wait for them fails the test.
+TEST_F(OwnTransaction, SlowQueryDelaysNoStepOnOtherRows) {
+  create(R"(CREATE TABLE wallets AS SELECT id, 0 AS n FROM generate_series(0, 99) AS id;
+    CREATE FUNCTION others_are_done() RETURNS bool LANGUAGE sql AS 'SELECT count(*) >= 78 FROM sales';
+    CREATE FUNCTION slowly() RETURNS int STABLE LANGUAGE plpgsql AS $$
+      BEGIN WHILE NOT others_are_done() LOOP PERFORM pg_sleep(0.02); END LOOP; RETURN 1; END $$)");
+  sell([](Step& step, int sale) {
+    const auto [before] = step.query<int>("SELECT n FROM wallets WHERE id = $1", sale).at(0);
+    step.query("UPDATE wallets SET n = $2 WHERE id = $1", sale, before + 1);
+    if (sale == 10 || sale == 11) step.query("SELECT slowly() FROM tally");
+    return step.query("INSERT INTO sales VALUES ($1)", sale).empty();
+  });
+  EXPECT_EQ(sql("kiosk", "SELECT sum(n) FROM wallets"), sales);
+  EXPECT_EQ(sql("kiosk", "SELECT max(attempt) FROM quadrille.events"), 1);
+}
+
+}  // namespace
+}  // namespace patterns

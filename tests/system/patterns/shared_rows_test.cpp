@@ -1,0 +1,165 @@
+// Steps that read rows and then write them.
+#include "support/campaign.hpp"
+#include "system/patterns/scripted_sales.hpp"
+
+#include <random>
+
+namespace patterns {
+namespace {
+
+constexpr const char* wallet_schema = R"(
+  CREATE TABLE wallets (account int PRIMARY KEY, cents bigint); INSERT INTO wallets VALUES (0, 0), (1, 0);
+  CREATE TABLE rates AS SELECT 1 AS rate;
+  CREATE TABLE numbers (n bigint);
+  CREATE TABLE balances (account int, cents bigint);
+  CREATE VIEW purses AS TABLE wallets;
+  CREATE VIEW nested AS SELECT a AS account, (SELECT cents FROM wallets WHERE account = a) FROM generate_series(0, 9) a;
+  CREATE FUNCTION cents_of(int) RETURNS bigint LANGUAGE plpgsql AS
+    'BEGIN RETURN (SELECT cents FROM wallets WHERE account = $1); END';
+  CREATE FUNCTION store(int, bigint) RETURNS void LANGUAGE sql AS
+    'INSERT INTO wallets VALUES ($1, $2) ON CONFLICT (account) DO UPDATE SET cents = $2';
+  CREATE FUNCTION add(int, bigint) RETURNS void LANGUAGE sql AS
+    'INSERT INTO wallets VALUES ($1, $2) ON CONFLICT (account) DO UPDATE SET cents = wallets.cents + $2';
+  CREATE FUNCTION copy() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM store(NEW.account, NEW.cents); RETURN NULL; END';
+  CREATE TRIGGER copy BEFORE INSERT ON balances FOR EACH ROW EXECUTE FUNCTION copy())";
+
+constexpr std::array wallet_reads{"SELECT cents FROM wallets WHERE account = $1",
+                                  "SELECT cents FROM wallets WHERE account = $1 FOR UPDATE",
+                                  "-- a join\nSELECT w.cents * rate FROM rates, wallets w WHERE account = $1;",
+                                  "SELECT cents FROM rates LEFT JOIN wallets ON account = $1",
+                                  "SELECT cents FROM purses WHERE account = $1",
+                                  "SELECT cents FROM nested WHERE account = $1",
+                                  "SELECT sum(cents) FROM wallets WHERE account = $1",
+                                  "WITH w AS (TABLE wallets) SELECT cents FROM w WHERE account = $1",
+                                  "SELECT cents_of($1)"};
+/// The first three also create the wallet.
+constexpr std::array wallet_writes{
+    "INSERT INTO wallets VALUES ($1, $2) ON CONFLICT (account) DO UPDATE SET cents = excluded.cents",
+    "SELECT store($1, $2)",
+    "INSERT INTO balances VALUES ($1, $2)",
+    "UPDATE wallets SET cents = $2 WHERE account = $1",
+    "UPDATE public.wallets AS w SET cents = $2 FROM rates WHERE w.account = $1 RETURNING 1",
+    "UPDATE purses SET cents = $2 WHERE account = $1 RETURNING cents",
+    "WITH w AS (UPDATE wallets SET cents = $2 WHERE account = $1) SELECT"};
+/// The first two also create the wallet.
+constexpr std::array wallet_additions{
+    "SELECT add($1, $2)",
+    "INSERT INTO wallets AS w VALUES ($1, $2) ON CONFLICT (account) DO UPDATE SET cents = w.cents + $2",
+    "UPDATE wallets SET cents = cents + $2 WHERE account = $1",
+    "UPDATE wallets SET cents = cents + $2 WHERE account = $1 RETURNING cents"};
+
+/// Returns the first value of the result, or 0.
+using RunSql = std::function<std::int64_t(const std::string&, std::vector<std::string>)>;
+
+/// Adds an amount to a wallet or draws the next number, in forms that depend only on the seed.
+void run_script(std::uint32_t seed, const RunSql& run, const std::function<void()>& call) {
+  std::mt19937 random(seed);
+  const auto kind = random() % 10;
+  if (kind == 0) {
+    run("INSERT INTO numbers VALUES ($1)", {std::to_string(run("SELECT max(n) FROM numbers", {}) + 1)});
+    return;
+  }
+  if (kind == 1) {
+    run("INSERT INTO numbers SELECT coalesce(max(n), 0) + 1 FROM numbers", {});
+    return;
+  }
+  const bool may_be_new = random() % 4 == 0;
+  const auto account = std::to_string(may_be_new ? 2 + random() % 8 : random() % 2);
+  const auto cents = static_cast<std::int64_t>(1 + random() % 1000);
+  if (kind < 5) {
+    run(wallet_additions.at(random() % (may_be_new ? 2 : wallet_additions.size())), {account, std::to_string(cents)});
+    return;
+  }
+  const auto form = random() % wallet_reads.size();
+  if (random() % 4 == 0 || (may_be_new && form == 1))
+    run("INSERT INTO wallets VALUES ($1, 0) ON CONFLICT DO NOTHING", {account});
+  const auto before = run(wallet_reads.at(form), {account});
+  if (random() % 5 == 0) call();
+  run(wallet_writes.at(random() % (may_be_new ? 3 : wallet_writes.size())), {account, std::to_string(before + cents)});
+}
+
+class SharedRows : public ScriptedSales {};
+class MixesOfSql : public ScriptedSales, public ::testing::WithParamInterface<std::uint32_t> {};
+
+TEST_P(MixesOfSql, LeaveTheTablesOfASerialRunOnTwoInstances) {
+  create(wallet_schema);
+  const auto step_with = [](std::uint32_t first_seed) -> Code {
+    return [first_seed](Step& step, int sale) {
+      const auto run = [&](const std::string& text, const std::vector<std::string>& parameters) {
+        const auto rows = step.sql(text, parameters);
+        return rows.empty() || rows[0].empty() ? 0 : std::stoll("0" + rows[0][0].value_or(""));
+      };
+      run_script(first_seed + sale, run, [&] { step.call("charge", [](const auto&) {}); });
+      return true;
+    };
+  };
+  const auto first_seed = GetParam() * 1000;
+  sell(step_with(first_seed), step_with(first_seed + sales), 2);
+
+  pqxx::connection serial(system_->owner_url("kiosk"));
+  pqxx::nontransaction work(serial);
+  const auto tables = [&] {
+    return work
+        .exec(
+            "SELECT concat((SELECT array_agg(w ORDER BY w) FROM wallets w), "
+            "(SELECT array_agg(n ORDER BY n) FROM numbers))")[0][0]
+        .as<std::string>();
+  };
+  const auto concurrent = tables();
+  work.exec("TRUNCATE wallets, numbers; INSERT INTO wallets VALUES (0, 0), (1, 0)");
+  const auto run = [&](std::string text, const std::vector<std::string>& parameters) {
+    for (std::size_t at = 0; (at = text.find('$')) != std::string::npos;)
+      text.replace(at, 2, parameters.at(text[at + 1] - '1'));
+    const auto rows = work.exec(text);
+    return rows.empty() || rows.columns() == 0 ? 0 : std::stoll(std::string("0") + rows[0][0].c_str());
+  };
+  for (std::uint32_t script = 0; script < 2 * sales; ++script) run_script(first_seed + script, run, [] {});
+  EXPECT_EQ(concurrent, tables());
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, MixesOfSql, ::testing::Range(1U, campaign_size(4U, 31U)));
+
+TEST_F(SharedRows, RoleThatMayUpdateOneColumnLosesNoUpdate) {
+  sql("kiosk", "REVOKE ALL ON tally FROM PUBLIC; GRANT SELECT, UPDATE (n) ON tally TO PUBLIC");
+  sell([](Step& step, int sale) {
+    if (sale % 2 == 0) return !step.query("UPDATE tally SET n = n + 1 RETURNING n").empty();
+    const auto [before] = step.query<int>("SELECT sum(n) FROM tally").at(0);
+    std::this_thread::sleep_for(std::chrono::milliseconds(2));
+    return step.query("UPDATE tally SET n = $1", before + 1).empty();
+  });
+  EXPECT_EQ(sql("kiosk", "TABLE tally"), sales);
+}
+
+TEST_F(SharedRows, RoleThatMayOnlyDeleteTakesEachRowOnce) {
+  sql("kiosk", "INSERT INTO sales SELECT generate_series(1, 50); REVOKE UPDATE ON sales FROM PUBLIC");
+  sell([](Step& step, int) {
+    const auto free = step.query<int>("SELECT id FROM sales ORDER BY id LIMIT 1");
+    return !free.empty() && step.query("DELETE FROM sales WHERE id = $1", std::get<0>(free[0])).empty();
+  });
+  EXPECT_EQ(events("kiosk", "Charged"), 50);
+}
+
+/// A second run would find the tally used up, and leave the charge without its reversal.
+TEST_F(SharedRows, AdjustmentAfterACallDoesNotRunTheStepAgain) {
+  std::atomic<int> charges = 0;
+  sell([&](Step& step, int) {
+    if (step.query("SELECT FROM tally WHERE n < 20").empty()) return false;
+    step.call("charge", [&](const auto&) { ++charges; });
+    if (!step.query("UPDATE tally SET n = n + 1 WHERE n < 20 RETURNING n").empty()) return true;
+    step.call("reverse", [&](const auto&) { --charges; });
+    return false;
+  });
+  EXPECT_EQ(charges, 20);
+  EXPECT_EQ(counted("step_reruns_total", "rows_changed"), 0);
+}
+
+TEST_F(SharedRows, QueryWhoseResultAlwaysDiffersStillEnds) {
+  sell([](Step& step, int) {
+    const auto [before, noise] = step.query<int, double>("SELECT n, random() FROM tally").at(0);
+    return step.query("UPDATE tally SET n = $1", before + 1).empty();
+  });
+  EXPECT_EQ(sql("kiosk", "TABLE tally"), sales);
+}
+
+}  // namespace
+}  // namespace patterns
