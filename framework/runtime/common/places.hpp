@@ -1,6 +1,5 @@
 #pragma once
 
-#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
@@ -26,20 +25,15 @@ class Places {
   /// A place until it is destroyed. Null where none becomes free in time.
   [[nodiscard]] Place take(std::chrono::milliseconds longest) {
     std::unique_lock lock(mutex_);
-    ++waiting_;
-    const bool is_free = left_.wait_for(lock, longest, [this] { return free_ > 0; });
-    --waiting_;
-    if (!is_free) return nullptr;
+    if (!left_.wait_for(lock, longest, [this] { return free_ > 0; })) return nullptr;
     --free_;
     return Place(this);
   }
-  [[nodiscard]] int waiting() const { return waiting_; }
 
  private:
   std::mutex mutex_;
   std::condition_variable left_;
   std::ptrdiff_t free_;
-  std::atomic<int> waiting_ = 0;
 };
 
 }  // namespace quadrille::runtime

@@ -86,8 +86,6 @@ void Engine::start_batch() {
   if (settings_.drive == Drive::steps || is_batch_posted_ || phase_ == Phase::aborting || batches_.size() > 1) return;
   const auto now = context_.clock.steady();
   if (!batches_.empty() && now < batches_.front() + tuning_.second_batch_after) return;
-  const int backlog = environment_.sql_connections.waiting() + environment_.slow_connections.waiting();
-  if (now < pause_until_ && backlog > 2 * environment_.step_connections) return;
   if (!scheduler_.needs_batch(settings_.batch, now)) return saturating_.clear();  // the watchdog asks again
   is_batch_posted_ = true;
   workers_->post([this] { run_batch(); });
@@ -111,16 +109,21 @@ bool Engine::run_batch(const std::string& only_key) {
   if (jobs.empty()) return false;
   const auto batch = batches_.insert(batches_.end(), now);
   lock.unlock();
-  transact(jobs, nullptr);
+  const bool has_committed = transact(jobs, nullptr);
   lock.lock();
+  if (has_committed && settings_.drive == Drive::threads)
+    if (const auto pause = pace_.after(context_.clock.steady() - now, jobs.size(), tuning_); pause.count() > 0) {
+      lock.unlock();
+      std::this_thread::sleep_for(pause);
+      lock.lock();
+    }
   batches_.erase(batch);
-  pause_until_ = jobs.size() < settings_.batch ? now + tuning_.backlog_pause : now;
   changed_.notify_all();
   start_batch();
   return true;
 }
 
-void Engine::transact(std::span<const JobPtr> jobs, std::shared_ptr<StepSession::OwnTransaction> own) {
+bool Engine::transact(std::span<const JobPtr> jobs, std::shared_ptr<StepSession::OwnTransaction> own) {
   const telemetry::Stopwatch watch;
   const auto& metrics = context_.instruments.metrics;
   std::vector<JobPtr> rest(jobs.begin(), jobs.end());
@@ -164,6 +167,7 @@ void Engine::transact(std::span<const JobPtr> jobs, std::shared_ptr<StepSession:
   settle(others);
   launch(std::move(late));
   launch(chains_of(loaded));
+  return result.committed;
 }
 
 void Engine::store_answers(std::span<const JobPtr> jobs) const try {

@@ -2,6 +2,7 @@
 
 #include "core/worker_pool.hpp"
 #include "runtime/common/drive.hpp"
+#include "runtime/engine/batch_pace.hpp"
 #include "runtime/engine/crash_witness.hpp"
 #include "runtime/engine/scheduler.hpp"
 #include "runtime/engine/step_run.hpp"
@@ -97,7 +98,8 @@ class Engine {
   /// False if no job could be taken.
   bool run_batch(const std::string& only_key = {});
   /// `own` is the transaction of the only job, or null.
-  void transact(std::span<const JobPtr> jobs, std::shared_ptr<StepSession::OwnTransaction> own);
+  /// Returns whether it has committed.
+  bool transact(std::span<const JobPtr> jobs, std::shared_ptr<StepSession::OwnTransaction> own);
   void note_error(std::span<const JobPtr> jobs, bool at_commit);
   /// Hands jobs back to the scheduler, or to their sources if they are done.
   void settle(std::span<const JobPtr> jobs);
@@ -139,7 +141,7 @@ class Engine {
   std::list<Task> tasks_;
   std::size_t abandoned_ = 0;   ///< of these
   std::list<Instant> batches_;  ///< when each began, oldest first
-  Instant pause_until_{};       ///< see Tuning::backlog_pause
+  BatchPace pace_;
   bool is_batch_posted_ = false;
   bool leaves_attempts_ = false;  ///< of jobs that the stop has given up
   telemetry::RepeatedWarnings warnings_{context_.log};

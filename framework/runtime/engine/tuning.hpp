@@ -19,9 +19,10 @@ struct Tuning {
   std::size_t max_batch_keys = 500;         ///< each needs a place in PostgreSQL's shared lock table
   std::size_t max_batch_bytes = 4U << 20U;  ///< a batch copies its events, and libpq never shrinks its buffers
   Milliseconds second_batch_after{500};     ///< concurrent batches would wait for each other's resources
-  Milliseconds backlog_pause{20};           ///< between small batches while many steps wait for a connection
-  Milliseconds idle_event_wait{50};         ///< events that start no step wait this long for a batch,
-  std::size_t enough_idle_events = 32;      ///< or for this number, which is below a consumer's window
+  std::size_t worthwhile_batch = 24;        ///< smaller ones may be followed by a pause: see BatchPace
+  Milliseconds longest_batch_pause{40};
+  Milliseconds idle_event_wait{50};     ///< events that start no step wait this long for a batch,
+  std::size_t enough_idle_events = 32;  ///< or for this number, which is below a consumer's window
 
   // Workers
   std::uint32_t trial_runs = 3;      ///< quick runs under an attempt, because a step may turn out to call

@@ -2,6 +2,7 @@
 
 #include "runtime/common/item_name.hpp"
 #include "runtime/config/step_limit_text.hpp"
+#include "runtime/engine/batch_pace.hpp"
 #include "runtime/engine/key_guard.hpp"
 #include "runtime/engine/step_run.hpp"
 #include "testing/virtual_clock.hpp"
@@ -135,6 +136,20 @@ TEST(Scheduler, GivesEachStepItsShareOfABatch) {
   for (int i = 0; i < 1000; ++i) scheduler.add(job_of(i, std::to_string(i), i < 980 ? "Flood" : "Rare"));
   EXPECT_EQ(std::ranges::count(scheduler.take({30}, {}), "Rare", &Job::step_name), 15);
   EXPECT_NE(scheduler.take({1}, {}).at(0)->step_name(), scheduler.take({1}, {}).at(0)->step_name());
+}
+
+TEST(BatchPace, PausesOnlyBetweenSmallBatchesThatHaveBecomeSlow) {
+  const Tuning tuning;
+  for (const auto usual : {1ms, 30ms}) {
+    BatchPace pace;
+    for (int i = 0; i < 100; ++i) ASSERT_EQ(pace.after(usual * (1 + i % 2), 1, tuning), 0ms);
+  }
+  BatchPace pace;
+  for (int i = 0; i < 100; ++i) static_cast<void>(pace.after(2ms, 1, tuning));
+  EXPECT_EQ(pace.after(20ms, 1, tuning), 0ms) << "a single slow one";
+  for (int i = 0; i < 20; ++i) static_cast<void>(pace.after(20ms, 1, tuning));
+  EXPECT_GT(pace.after(20ms, 1, tuning), 20ms);
+  EXPECT_EQ(pace.after(20ms, 100, tuning), 0ms);
 }
 
 TEST(CrashCount, KeepsNamedAndUnknownEndsApart) {
