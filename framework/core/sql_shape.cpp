@@ -6,7 +6,8 @@ namespace quadrille {
 namespace {
 
 bool is_sql_time(const SqlToken& token) {
-  return token.is_any({"now", "current_timestamp", "clock_timestamp", "localtimestamp", "statement_timestamp"});
+  return token.is_any({"now", "current_timestamp", "clock_timestamp", "localtimestamp", "statement_timestamp",
+                       "transaction_timestamp", "timeofday", "current_time"});
 }
 
 /// The index of the last part of the name that begins at `at`.
@@ -79,6 +80,16 @@ void add_sources(const SqlTokens& tokens, SqlShape& shape) {
   }
 }
 
+/// Marks the sources that the locking clause at `at` names, or all of them.
+void add_lock(const SqlTokens& tokens, std::size_t at, SqlShape& shape) {
+  shape.locks_rows = true;
+  at += tokens[at + 1].is("no") ? 4 : 2;
+  std::set<std::string> aliases;
+  for (; tokens[at].is(aliases.empty() ? "of" : ","); at += 2) aliases.insert(tokens[at + 1].value);
+  for (auto& source : shape.sources)
+    source.is_locked |= aliases.empty() || aliases.contains(SqlTokens(source.alias)[0].value);
+}
+
 }  // namespace
 
 SqlShape shape_of(std::string_view statement) {
@@ -90,6 +101,7 @@ SqlShape shape_of(std::string_view statement) {
   const auto last = tokens[size - 1].text;
   shape.end = static_cast<std::size_t>(last.data() - statement.data()) + last.size();
   std::multiset<std::string_view> words;
+  bool is_in_where = false;
   for (std::size_t i = 0; i < size; ++i) {
     const auto& token = tokens[i];
     if (token.is_name()) shape.names.insert(token.value);
@@ -98,16 +110,18 @@ SqlShape shape_of(std::string_view statement) {
     if (words.empty()) shape.verb = token.value;
     words.insert(token.value);
     if (token.is_any({"insert", "update", "delete", "merge"})) add_write(tokens, i, shape);
-    shape.locks_rows |= token.is("for") && tokens[i + 1].is_any({"update", "no", "share"});
     const bool begins = i == 0 || tokens[i - 1].is_any({";", "begin", "then", "else", "loop", "atomic"});
     shape.may_change_session |= token.is_any({"execute", "hold", "temp", "temporary", "pg_temp"}) ||
                                 (begins && token.is_any({"set", "reset", "create", "alter", "listen", "prepare", "call",
                                                          "do", "load", "discard"}));
     shape.has_order_by |= token.is("order") && tokens[i + 1].is("by");
     shape.varies |= token.is_any({"random", "nextval", "gen_random_uuid", "uuid_generate_v4", "uuidv4", "uuidv7"}) ||
-                    (is_sql_time(token) && !words.contains("from"));
+                    (!is_in_where && (is_sql_time(token) || (token.is("age") && tokens[i + 1].is("("))));
+    if (token.is_any({"select", "where", "return"})) is_in_where = token.is("where");
   }
   add_sources(tokens, shape);
+  for (std::size_t i = 0; i < size; ++i)
+    if (tokens[i].is("for") && tokens[i + 1].is_any({"update", "no", "share"})) add_lock(tokens, i, shape);
   const auto has = [&](std::initializer_list<std::string_view> wanted) {
     return std::ranges::any_of(wanted, [&](std::string_view word) { return words.contains(word); });
   };
@@ -119,7 +133,7 @@ SqlShape shape_of(std::string_view statement) {
   if (writes && !shape.returns_rows) shape.kind = SqlShape::Kind::write;
   if (selects && shape.writes.empty() && !shape.locks_rows && !has({"into"})) shape.kind = SqlShape::Kind::query;
   shape.is_simple = words.count("select") + words.count("table") == 1 && !tokens[0].is_any({"with", "("}) &&
-                    !has({"group", "having", "over", "for"}) && !tokens[1].is("distinct");
+                    !has({"group", "having", "over"}) && !tokens[1].is("distinct");
   return shape;
 }
 

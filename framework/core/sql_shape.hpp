@@ -33,6 +33,7 @@ struct SqlShape {
   struct Source {
     std::string table;
     std::string alias;  ///< as SQL text
+    bool is_locked = false;
   };
   Kind kind = Kind::other;
   std::string verb;  ///< the first word

@@ -11,6 +11,8 @@ struct SqlEffects {
   /// A query or write that neither changes its session nor depends on which transaction runs it.
   bool is_plain = false;
   bool is_contained = false;  ///< it leaves nothing in its session, and no constraint to check
+  bool is_suspended = false;  ///< it would be plain, but writes of its table have just been slow
+  bool varies = false;        ///< see SqlShape
   bool is_lockable = false;   ///< a locking clause would lock all rows that its result depends on
   bool may_see_resources = true;
   std::set<std::string> reads{};  ///< the tables that it reads without a lock

@@ -65,8 +65,10 @@ SqlEffects PlainStatements::inspect(std::string_view statement, bool may_connect
     });
   };
   std::erase_if(suspended_, [](const auto& table) { return table.second <= std::chrono::steady_clock::now(); });
-  effects.is_plain = writes ? lacks(shape, Reason::trigger) && !suspended_.contains(shape.writes.front().table)
-                            : shape.kind == SqlShape::Kind::query && lacks(shape, Reason::queries);
+  effects.is_plain =
+      writes ? lacks(shape, Reason::trigger) : shape.kind == SqlShape::Kind::query && lacks(shape, Reason::queries);
+  effects.is_suspended = writes && effects.is_plain && suspended_.contains(shape.writes.front().table);
+  effects.is_plain &= !effects.is_suspended;
   bodies.push_back(&shape);
   effects.is_contained =
       (shape.returns_rows || !shape.writes.empty()) && std::ranges::all_of(bodies, [&](const auto* text) {

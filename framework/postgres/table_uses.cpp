@@ -2,12 +2,14 @@
 
 #include "core/sql_tokens.hpp"
 
+#include <utility>
+
 namespace quadrille::postgres {
 
 // Objects from oid 16384 on are not built in. It takes no lock on them, so a migration cannot block it.
 const char* const TableUses::query = R"(
 WITH functions AS (
-  SELECT p.oid, proname, prosrc FROM pg_catalog.pg_proc p JOIN pg_catalog.pg_language l ON l.oid = prolang
+  SELECT p.oid, proname, prosrc, provolatile FROM pg_catalog.pg_proc p JOIN pg_catalog.pg_language l ON l.oid = prolang
   WHERE p.oid >= 16384 AND lanname IN ('sql', 'plpgsql') AND pronamespace <> 'quadrille'::regnamespace
 ), views AS (
   SELECT r.oid, relname, ev_action FROM pg_catalog.pg_rewrite r JOIN pg_catalog.pg_class c ON c.oid = ev_class
@@ -19,11 +21,16 @@ WITH functions AS (
     WHERE relkind IN ('r', 'p') AND relnamespace <> 'quadrille'::regnamespace
 )
 SELECT proname, 'body', prosrc FROM functions
+-- The server stores a body with BEGIN ATOMIC parsed. If it is volatile, it may write each table that it names.
+UNION ALL SELECT proname, 'body', format('DELETE FROM %s', c.oid::regclass) FROM functions JOIN uses ON name = proname
+  JOIN pg_catalog.pg_class c ON c.oid = used WHERE provolatile = 'v' AND prosrc = ''
 UNION ALL SELECT name, 'base', relname::text FROM uses JOIN pg_catalog.pg_class ON oid = used WHERE relname <> name
 UNION ALL SELECT name, 'function', proname::text FROM uses JOIN functions ON oid = used
 UNION ALL SELECT relname, 'trigger', proname::text FROM pg_catalog.pg_trigger JOIN functions f ON f.oid = tgfoid
   JOIN pg_catalog.pg_class c ON c.oid = tgrelid
 UNION ALL SELECT relname, '', '' FROM views WHERE ev_action::text ~ ':(hasSubLinks true|cteList \()'
+-- These are the oids of now(), random() and clock_timestamp().
+UNION ALL SELECT relname, 'varies', '' FROM views WHERE ev_action::text ~ ':funcid (1299|1598|2649) |SQLVALUEFUNCTION'
 UNION ALL SELECT DISTINCT proname, '', '' FROM pg_catalog.pg_proc WHERE prokind = 'a')";
 
 TableUses::TableUses(const Rows& catalog) {
@@ -34,6 +41,7 @@ TableUses::TableUses(const Rows& catalog) {
     if (kind == "base") definition.bases.push_back(catalog.text(i, 2));
     if (kind == "function") definition.functions.push_back(catalog.text(i, 2));
     if (kind == "trigger") definition.triggers.push_back(catalog.text(i, 2));
+    definition.varies |= kind == "varies";
     definition.hides_rows |= kind.empty();
   }
 }
@@ -43,6 +51,7 @@ struct TableUses::Walk {
   SqlEffects& effects;
   std::vector<const SqlShape*>& bodies;
   std::set<std::string> called{};
+  bool is_in_trigger = false;  ///< whose reads do not reach the step
 
   [[nodiscard]] const Definition& of(const std::string& name) const {
     static const Definition none;
@@ -51,14 +60,16 @@ struct TableUses::Walk {
   }
   void run(const SqlShape& shape) {
     effects.may_see_resources |= shape.names.contains("quadrille") || shape.names.contains("execute");
-    for (const auto& source : shape.sources) read(source.table, shape.locks_rows);
+    for (const auto& source : shape.sources) read(source.table, source.is_locked);
+    effects.varies |= shape.varies;
     for (const auto& function : shape.functions) call(function);
     for (const auto& one : shape.writes) write(one);
   }
   void read(const std::string& table, bool locks = false) {
     effects.may_see_resources |= table == "quantities" || table == "holds";
-    if (!locks && !effects.reads.insert(table).second) return;
-    if (locks && !called.insert("locks " + table).second) return;
+    locks |= is_in_trigger;
+    if (!(locks ? called.insert("locks " + table) : effects.reads.insert(table)).second) return;
+    effects.varies |= of(table).varies;
     effects.is_lockable &= !of(table).hides_rows;
     for (const auto& base : of(table).bases) read(base, locks);
     for (const auto& function : of(table).functions) call(function);
@@ -77,7 +88,9 @@ struct TableUses::Walk {
     effects.may_see_resources |= one.table == "quantities" || one.table == "holds";
     if (!effects.writes.insert(one).second) return;
     for (const auto& base : of(one.table).bases) write({base, one.kind, one.name});
+    const bool was_in_trigger = std::exchange(is_in_trigger, true);
     for (const auto& trigger : of(one.table).triggers) call(trigger);
+    is_in_trigger = was_in_trigger;
   }
 };
 

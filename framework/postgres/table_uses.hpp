@@ -25,6 +25,7 @@ class TableUses {
     std::vector<std::string> bases;      ///< of a view, or the parent of a partition
     std::vector<std::string> functions;  ///< that a view calls
     std::vector<std::string> triggers;
+    bool varies = false;
     bool hides_rows = false;  ///< from a locking clause, as an aggregate or a view with a subquery does
   };
   struct Walk;

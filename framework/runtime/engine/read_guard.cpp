@@ -1,5 +1,6 @@
 #include "runtime/engine/read_guard.hpp"
 
+#include "core/sha256.hpp"
 #include "core/sql_locks.hpp"
 #include "quadrille/sql.hpp"
 
@@ -10,73 +11,95 @@ namespace {
 
 /// A statement such as INSERT ... SELECT count(*) reads and writes by itself.
 bool reads_its_table(const SqlShape& shape, const SqlWrite& write) {
-  return !shape.locks_rows && std::ranges::count(shape.sources, write.table, &SqlShape::Source::table) > 0;
+  return std::ranges::any_of(shape.sources,
+                             [&](const auto& source) { return source.table == write.table && !source.is_locked; });
 }
+
+/// Sending it twice has no further effect. Dynamic SQL may write anything.
+bool is_repeatable(const SqlEffects& query) { return query.writes.empty() && !query.may_see_resources; }
 
 }  // namespace
 
-void ReadGuard::note(Statement statement) {
-  auto& effects = statement.effects;
-  if (effects.shape.kind != SqlShape::Kind::query) return;
-  for (const auto& write : effects.writes)  // of a function, which has thereby locked its rows
-    if (write.kind != SqlWrite::Kind::inserts) effects.reads.erase(write.table);
-  Query query{std::move(statement)};
-  if (const auto early = early_.find(query.effects.shape.names); early != early_.end()) query.checked = early->second;
+void ReadGuard::note(const Statement& statement) {
+  if (!statement.effects.shape.returns_rows || statement.effects.reads.empty()) return;
+  Query query{statement};
+  if (const auto early = early_.find(query.effects.shape.names); early != early_.end()) query.early = early->second;
+  for (const auto& need : query.early)
+    if (!is_narrow_ || !need.targets.empty()) query.checked.insert(need);
   query.follows_write =
       std::ranges::any_of(query.effects.reads, [this](const std::string& table) { return written_.contains(table); });
   queries_.push_back(std::move(query));
 }
 
-void ReadGuard::note_call(bool is_in_transaction) {
+void ReadGuard::note_call() {
+  has_called_ = true;
   for (auto& query : queries_) query.precedes_call = true;
-  has_called_outside_transaction_ |= !is_in_transaction;
 }
 
 void ReadGuard::note_rollback() {
-  for (auto& query : queries_)
-    if (query.effects.writes.empty() && !query.follows_write && !query.effects.shape.varies) query.checked.clear();
+  for (auto& query : queries_) query.checked.clear();
 }
 
-std::vector<ReadGuard::Check> ReadGuard::checks_before(const SqlEffects& statement) {
+std::vector<ReadGuard::Check> ReadGuard::checks_before(const Statement& writer) {
   std::vector<Check> checks;
-  for (const auto& write : statement.writes)
+  for (const auto& write : writer.effects.writes)
     for (std::size_t i = 0; i < queries_.size(); ++i) {
       auto& query = queries_[i];
-      const auto& shape = query.effects.shape;
-      if (query.precedes_call && (write.kind < SqlWrite::Kind::overwrites || shape.varies)) continue;
-      if (!query.effects.reads.contains(write.table) || query.checked.contains(write)) continue;
-      checks.push_back({i, write});
-      needed_[shape.names].insert(write);
-      const bool needs_table = lock_for(query, write, !query.rows.empty()) == Lock::table;
-      if (!needs_table) query.checked.insert(write);
-      if (needs_table && query.follows_write) needed_[{}].insert(write);
-      is_costly_ |= needs_table || (query.precedes_call && has_called_outside_transaction_);
+      if (!query.effects.reads.contains(write.table) || query.checked.contains({write})) continue;
+      const auto lock = lock_for(query, write, !query.rows.empty());
+      const auto need = need_of(lock, write, writer);
+      // Only then does another result prove that someone else has written.
+      const bool is_comparable = is_repeatable(query.effects) && !query.effects.varies && !query.precedes_write;
+      if (query.checked.contains(need) ||
+          (!is_comparable && (query.early.contains(need) || query.early.contains({write}))))
+        continue;
+      if (query.precedes_call && (!is_comparable || write.kind < SqlWrite::Kind::overwrites)) continue;
+      checks.push_back({i, need});
+      query.checked.insert(need);
+      // If the rows of the writes differ between runs, only the table covers them.
+      needed_[query.effects.shape.names].insert(query.early.empty() || query.early.contains(need) ? need : Need{write});
+      is_costly_ |= lock == Lock::table;
+      if (lock == Lock::table && query.follows_write && (need.targets.empty() || !query.early.empty()))
+        needed_[{}].insert({write});
     }
-  for (const auto& write : statement.writes) written_.insert(write.table);
+  for (const auto& write : writer.effects.writes) {
+    written_.insert(write.table);
+    for (auto& query : queries_) query.precedes_write |= query.effects.reads.contains(write.table);
+  }
   return checks;
 }
 
 ReadGuard::Lock ReadGuard::lock_for(const Statement& query, const SqlWrite& write, bool has_rows) const {
   using enum SqlWrite::Kind;
-  const bool is_lockable = query.effects.is_lockable && !unlockable_.contains(query.text);
+  const bool is_lockable =
+      query.effects.is_lockable && is_repeatable(query.effects) && !unlockable_.contains(query.text);
   if (write.kind != inserts && is_lockable && has_rows) return Lock::rows;
   // A write that replaces no value only has to be ordered among the steps that have read the table.
   return write.kind == upserts || (write.kind == overwrites && !is_lockable) ? Lock::table : Lock::turn;
 }
 
-std::vector<DeferredStatement> ReadGuard::deferred(std::span<const Check> checks, const Statement& write) const {
+Need ReadGuard::need_of(Lock lock, const SqlWrite& write, const Statement& writer) {
+  const auto& direct = writer.effects.shape.writes;
+  if (lock != Lock::table || direct.empty() || direct.front().name != write.name) return {write};
+  auto targets = lock_targets(writer.text);
+  return targets.empty() ? Need{write} : Need{write, std::move(targets), writer.parameters};
+}
+
+std::vector<DeferredStatement> ReadGuard::deferred(std::span<const Check> checks, const Statement& write) {
   std::vector<DeferredStatement> all;
-  for (const auto& check : checks) {
-    const auto& query = queries_[check.query];
-    const auto kind = lock_for(query, check.write, !query.rows.empty());
-    if (kind == Lock::table || query.precedes_call) return {};
-    all.push_back({kind == Lock::rows ? with_row_locks(query.text, check.write.table) : query.text, query.parameters,
-                   check.write, query.rows, kind == Lock::turn, true});
+  for (const auto& [index, need] : checks) {
+    const auto& query = queries_[index];
+    const auto lock = lock_for(query, need.write, !query.rows.empty());
+    if (lock == Lock::table || query.precedes_call) return {};
+    all.push_back({lock == Lock::rows ? with_row_locks(query.text, need.write.table) : query.text, query.parameters,
+                   need.write, query.rows, lock == Lock::turn, true});
   }
   const auto& shape = write.effects.shape;
   const auto& target = shape.writes.front();
   all.push_back({write.text, write.parameters, target, write.rows, reads_its_table(shape, target)});
-  return all;
+  if (std::ranges::none_of(all, &DeferredStatement::takes_turn)) return all;
+  has_wide_lock_ |= !is_narrow_;
+  return is_narrow_ ? std::vector<DeferredStatement>() : all;
 }
 
 std::optional<std::vector<SqlRow>> ReadGuard::lock_rows(Transaction& transaction, const Statement& query,
@@ -87,33 +110,42 @@ std::optional<std::vector<SqlRow>> ReadGuard::lock_rows(Transaction& transaction
   return rows;
 }
 
+void ReadGuard::lock_table(Transaction& transaction, const Statement& query, const Need& need, bool against_writers) {
+  const bool is_narrow = is_narrow_ && !has_called_;
+  auto turn = need.write;
+  if (is_narrow) {
+    turn.table = sha256(turn.table + query.text);
+    for (const auto& parameter : query.parameters) turn.table = sha256(turn.table + parameter);
+  }
+  has_wide_lock_ |= !is_narrow_;
+  transaction.lock_table(turn, false);
+  if (!against_writers || (!need.targets.empty() && transaction.try_step_sql(need.targets, need.parameters))) return;
+  if (!is_narrow) transaction.lock_table(need.write, true);
+}
+
 bool ReadGuard::holds(Transaction& transaction, const Check& check, const Statement& writer) try {
-  auto& query = queries_[check.query];
-  const auto& write = check.write;
-  if (!query.effects.writes.empty()) return false;  // it cannot be repeated
+  const auto& query = queries_[check.query];
+  const auto& write = check.need.write;
+  if (!is_repeatable(query.effects)) return false;
   if (!query.rows.empty())
     if (const auto rows = lock_rows(transaction, query, write)) return *rows == query.rows;
-  const bool needs_table = lock_for(query, write, false) == Lock::table;
-  const auto& direct = writer.effects.shape.writes;
-  const auto targets =
-      needs_table && !direct.empty() && direct.front().name == write.name ? lock_targets(writer.text) : "";
+  const auto lock = lock_for(query, write, false);
+  const auto need = need_of(lock, write, writer);
   // Two steps that have both written a table would wait for each other to lock it.
-  if (needs_table && targets.empty() && query.follows_write) return false;
-  transaction.lock_table(write, false);
-  if (needs_table && !targets.empty() && transaction.try_step_sql(targets, writer.parameters)) {
-    query.checked.erase(write);  // the next write may have other rows
-  } else if (needs_table) {
-    transaction.lock_table(write, true);
-    query.checked.insert(write);
+  if (lock == Lock::table && need.targets.empty() && query.follows_write && !is_narrow_ && !query.precedes_call &&
+      !early_.contains({})) {
+    needed_[{}].insert(need);
+    return false;
   }
+  lock_table(transaction, query, need, lock == Lock::table);
   return query.rows == transaction.step_sql(query.text, query.parameters);
 } catch (const SqlError&) {
   return false;
 }
 
-void ReadGuard::lock_tables(Transaction& transaction) const {
-  if (const auto whole = early_.find({}); whole != early_.end())
-    for (const auto& write : whole->second) transaction.lock_table(write, true);
+void ReadGuard::lock_tables(Transaction& transaction) {
+  if (const auto whole = early_.find({}); whole != early_.end() && !is_narrow_)
+    for (const auto& need : whole->second) lock_table(transaction, {}, need, true);
 }
 
 std::vector<SqlRow> ReadGuard::run(Transaction& transaction, const Statement& statement, bool with_savepoint) {
@@ -123,18 +155,20 @@ std::vector<SqlRow> ReadGuard::run(Transaction& transaction, const Statement& st
                           : transaction.step_sql_without_savepoint(statement.text, statement.parameters);
   };
   for (const auto& write : shape.writes)
-    if (reads_its_table(shape, write)) transaction.lock_table(write, false);
-  if (shape.kind != SqlShape::Kind::query || !locks_early(statement.effects)) return send();
-  std::map<SqlWrite, std::vector<SqlRow>> locked;
-  for (const auto& write : early_.at(shape.names)) {
-    auto rows = lock_rows(transaction, statement, write);
-    if (!rows || rows->empty()) transaction.lock_table(write, lock_for(statement, write, false) == Lock::table);
-    if (rows) locked[write] = std::move(*rows);
+    if (reads_its_table(shape, write)) lock_table(transaction, statement, {write}, false);
+  if (!locks_early(statement.effects)) return send();
+  std::map<Need, std::vector<SqlRow>> locked;
+  for (const auto& need : early_.at(shape.names)) {
+    auto rows = lock_rows(transaction, statement, need.write);
+    if (!rows || rows->empty())
+      lock_table(transaction, statement, need, lock_for(statement, need.write, false) == Lock::table);
+    if (rows) locked[need] = std::move(*rows);
   }
   // A locking clause can change a result, as with LIMIT or a row security policy. Then only the table's lock helps.
   auto rows = send();
   std::erase_if(locked, [&](const auto& one) { return one.second == rows; });
-  for (const auto& [write, other_rows] : locked) transaction.lock_table(write, write.kind != SqlWrite::Kind::adjusts);
+  for (const auto& [need, other_rows] : locked)
+    lock_table(transaction, statement, need, need.write.kind != SqlWrite::Kind::adjusts);
   return locked.empty() ? rows : send();
 }
 

@@ -7,9 +7,17 @@
 
 namespace quadrille::runtime {
 
-/// The writes that follow queries, by SqlShape::names of the query. Those under no names lock their tables at the
-/// start.
-using EarlyLocks = std::map<std::set<std::string>, std::set<SqlWrite>>;
+/// A write for which a query has to hold.
+struct Need {
+  SqlWrite write;
+  std::string targets{};  ///< a query that locks the rows of the write, which spares a lock on its table
+  std::vector<std::string> parameters{};
+
+  auto operator<=>(const Need&) const = default;
+};
+
+/// By SqlShape::names of the query. Those under no names lock their tables at the start of the transaction.
+using EarlyLocks = std::map<std::set<std::string>, std::set<Need>>;
 
 /// A set of statements that an instance has met recently. Thread-safe.
 class KnownStatements {
@@ -39,44 +47,50 @@ class ReadGuard {
     SqlEffects effects;
     std::vector<SqlRow> rows{};
   };
-  /// A query that has to hold for a write.
   struct Check {
     std::size_t query;
-    SqlWrite write;
+    Need need;
   };
 
+  /// `is_narrow`: until its call, the step locks no table, and takes turns only with the same query and parameters.
   /// `unlockable` has the queries to which the server has refused a locking clause.
-  ReadGuard(EarlyLocks early, KnownStatements& unlockable) : early_(std::move(early)), unlockable_(unlockable) {}
+  ReadGuard(EarlyLocks early, bool is_narrow, KnownStatements& unlockable)
+      : early_(std::move(early)), is_narrow_(is_narrow), unlockable_(unlockable) {}
 
-  /// Remembers a statement that has run, if it is a query without a lock.
-  void note(Statement statement);
-  /// Queries before a call are checked only for writes that overwrite, because a rerun might leave out that call.
-  void note_call(bool is_in_transaction);
+  /// Remembers a statement that has run, if it has returned what it has read without a lock.
+  void note(const Statement& statement);
+  /// The queries so far are checked only for writes that overwrite, because a rerun might leave out this call.
+  void note_call();
   /// The locks so far may be gone.
   void note_rollback();
-  [[nodiscard]] bool has_queries() const { return !queries_.empty(); }
+  /// It is not narrow, and has a lock that steps on other rows wait for.
+  [[nodiscard]] bool has_wide_lock() const { return has_wide_lock_; }
 
-  [[nodiscard]] std::vector<Check> checks_before(const SqlEffects& statement);
+  [[nodiscard]] std::vector<Check> checks_before(const Statement& writer);
   /// The checks and the write for a shared transaction. Empty if a check is not possible there.
-  [[nodiscard]] std::vector<DeferredStatement> deferred(std::span<const Check> checks, const Statement& write) const;
+  [[nodiscard]] std::vector<DeferredStatement> deferred(std::span<const Check> checks, const Statement& write);
   /// False if the step has to run again.
   [[nodiscard]] bool holds(Transaction& transaction, const Check& check, const Statement& writer);
-  [[nodiscard]] bool locks_early(const SqlEffects& query) const { return early_.contains(query.shape.names); }
+  [[nodiscard]] bool locks_early(const SqlEffects& query) const {
+    return query.shape.returns_rows && early_.contains(query.shape.names);
+  }
   /// Called once, before the step's first statement in its own transaction.
-  void lock_tables(Transaction& transaction) const;
+  void lock_tables(Transaction& transaction);
   /// Runs any statement, under the locks that it is known to need.
   [[nodiscard]] std::vector<SqlRow> run(Transaction& transaction, const Statement& statement, bool with_savepoint);
 
   /// For another run of the job.
   [[nodiscard]] const EarlyLocks& needed() const { return needed_; }
-  /// With needed(), other jobs of the step would lock a whole table, or hold a connection during a call.
+  /// Other jobs of the step could use needed() only by locking a whole table.
   [[nodiscard]] bool is_costly() const { return is_costly_; }
 
  private:
   struct Query : Statement {
-    std::set<SqlWrite> checked{};
+    std::set<Need> early{};  ///< whose locks it has run under
+    std::set<Need> checked{};
     bool precedes_call = false;
-    bool follows_write = false;  ///< of a table that it reads
+    bool follows_write = false;   ///< of a table that it reads
+    bool precedes_write = false;  ///< the same
   };
   enum class Lock : std::uint8_t {
     rows,   ///< those that the query returns
@@ -84,15 +98,19 @@ class ReadGuard {
     table,  ///< the turn, and the rows of the write if they are known, or else all rows
   };
   [[nodiscard]] Lock lock_for(const Statement& query, const SqlWrite& write, bool has_rows) const;
+  [[nodiscard]] static Need need_of(Lock lock, const SqlWrite& write, const Statement& writer);
   /// Runs the query with a locking clause, if it can have one.
   std::optional<std::vector<SqlRow>> lock_rows(Transaction& transaction, const Statement& query, const SqlWrite& write);
+  void lock_table(Transaction& transaction, const Statement& query, const Need& need, bool against_writers);
 
   const EarlyLocks early_;
+  const bool is_narrow_;
   EarlyLocks needed_ = early_;
   KnownStatements& unlockable_;
   std::vector<Query> queries_;
   std::set<std::string> written_;
-  bool has_called_outside_transaction_ = false;
+  bool has_called_ = false;
+  bool has_wide_lock_ = false;
   bool is_costly_ = false;
 };
 

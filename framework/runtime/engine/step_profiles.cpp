@@ -11,7 +11,7 @@ std::chrono::nanoseconds start_interval(const StepLimit& limit) {
 }
 
 void add_locks(const EarlyLocks& from, EarlyLocks& to) {
-  for (const auto& [query, writes] : from) to[query].insert(writes.begin(), writes.end());
+  for (const auto& [query, needs] : from) to[query].insert(needs.begin(), needs.end());
 }
 
 }  // namespace
@@ -36,7 +36,7 @@ StepProfiles::Habits StepProfiles::habits_of(const Job& job) {
   Habits habits{.early_locks = job.state.early_locks};
   for (const auto& step : job.about.steps) {
     const auto& profile = of(step);
-    add_locks(profile.early_locks, habits.early_locks);
+    if (!profile.has_called) add_locks(profile.early_locks, habits.early_locks);  // or they might span a call
     habits.is_slow |= profile.has_called || profile.very_slow_in_a_row > tuning_.slow_by_chance;
     habits.is_serial |= profile.has_limit && std::min(profile.limit.concurrency, of(all_steps).limit.concurrency) == 1;
   }

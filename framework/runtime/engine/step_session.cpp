@@ -11,6 +11,7 @@ StepSession::StepSession(StepEnvironment& environment, const Job& job, Terms ter
       terms_(std::move(terms)),
       key_(job.about.key),
       has_attempt_(job.state.has_attempt),
+      stored_answers_(std::ranges::count_if(job.state.calls.records, &CallRecord::has_provider_answer)),
       attempt_seen_at_(job.state.loaded_at),
       may_defer_(job.mode() != Mode::direct && !terms_.habits.is_serial),
       is_optimistic_(job.mode() != Mode::direct && job.state.admitted_at),
@@ -24,7 +25,7 @@ StepSession::StepSession(StepEnvironment& environment, const Job& job, Terms ter
             return balances;
           },
           environment.balances),
-      reads_(terms_.habits.early_locks, environment.unlockable_queries) {}
+      reads_(terms_.habits.early_locks, job.state.calls_under_lock, environment.unlockable_queries) {}
 
 void StepSession::restart(Rerun reason) {
   if (!result_.rerun) result_.rerun = reason;
@@ -148,15 +149,16 @@ void StepSession::release_log() {
 
 void StepSession::defer_nothing() {
   may_defer_ = is_optimistic_ = false;
-  reads_.note_call(is_open_);
+  reads_.note_call();
 }
 
 void StepSession::before_outside_call() {
   result_.has_called = is_slow_ = true;
-  if (!has_attempt_ || terms_.follows) restart(Rerun::call);
+  const bool is_replayed = stored_answers_-- > 0;
+  if (!has_attempt_ || terms_.follows || (reads_.has_wide_lock() && !is_replayed)) restart(Rerun::call);
   catch_up("change_before_call");
   // A second run might get other rows, and then leave this call out.
-  if (is_open_ || reads_.has_queries()) defer_nothing();
+  if (is_open_ || has_queried_) defer_nothing();
   lock_timeout_ = environment_.tuning.longest_lock_timeout;  // from now on, giving up may mean calling again
 }
 

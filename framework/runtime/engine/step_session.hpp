@@ -89,6 +89,7 @@ class StepSession final : public StepDatabase {
   const Terms terms_;
   const std::string& key_;
   const bool has_attempt_;
+  std::ptrdiff_t stored_answers_;  ///< that its calls have not used yet
   TimePoint attempt_seen_at_;
   bool may_defer_;      ///< statements and resources
   bool is_optimistic_;  ///< see OwnTransaction
@@ -97,6 +98,7 @@ class StepSession final : public StepDatabase {
   BatchResources resources_;
   ReadGuard reads_;
   bool has_deferred_sql_ = false;
+  bool has_queried_ = false;  ///< on a borrowed connection
   bool has_slow_query_ = false;
   bool is_contained_ = true;
   bool is_open_ = false;

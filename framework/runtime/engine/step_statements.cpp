@@ -20,11 +20,12 @@ std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const
   if (is_query && effects.is_plain && !is_open_ && !has_deferred_sql_ && !reads_.locks_early(effects))
     if (auto rows = query_alone(one)) {
       one.rows = *rows;
-      reads_.note(std::move(one));
+      reads_.note(one);
+      has_queried_ = true;
       return std::move(*rows);
     }
 
-  const auto checks = reads_.checks_before(effects);
+  const auto checks = reads_.checks_before(one);
   const char* reason = why_not_deferred(effects);
   if (reason == nullptr) {
     if (effects.shape.only_confirms) one.rows = {SqlRow{"1"}};
@@ -59,7 +60,6 @@ std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const
   });
   if (rerun) restart(*rerun);
   if (control == SqlControl::rollback || control == SqlControl::rollback_to) reads_.note_rollback();
-  if (!is_query) return std::move(one.rows);
   reads_.note(one);
   return std::move(one.rows);
 }
@@ -73,6 +73,7 @@ const char* StepSession::why_not_deferred(const SqlEffects& statement) const {
   if (shape.kind == SqlShape::Kind::query && has_deferred_sql_) return "query_after_write";
   if (shape.returns_rows && !shape.writes.empty() && !may_assume_row) return "returning";
   if (shape.kind == SqlShape::Kind::other && !may_assume_row) return "other_statement";
+  if (statement.is_suspended) return "slow_table";
   if (!statement.is_plain || shape.kind == SqlShape::Kind::query) return "trigger_or_function";
   // Code for the older base classes relies on getting each error at its statement.
   if (!environment_.part.steps_obey_rules()) return "older_class";

@@ -31,6 +31,7 @@ constexpr std::array wallet_reads{"SELECT cents FROM wallets WHERE account = $1"
                                   "SELECT cents FROM nested WHERE account = $1",
                                   "SELECT sum(cents) FROM wallets WHERE account = $1",
                                   "WITH w AS (TABLE wallets) SELECT cents FROM w WHERE account = $1",
+                                  "SELECT cents FROM rates r, wallets WHERE account = $1 FOR SHARE OF r",
                                   "SELECT cents_of($1)"};
 /// The first three also create the wallet.
 constexpr std::array wallet_writes{
@@ -151,6 +152,62 @@ TEST_F(SharedRows, AdjustmentAfterACallDoesNotRunTheStepAgain) {
   });
   EXPECT_EQ(charges, 20);
   EXPECT_EQ(counted("step_reruns_total", "rows_changed"), 0);
+}
+
+TEST_F(SharedRows, StatementThatReadsAndWritesIsSentOnceAndLosesNoUpdate) {
+  create(R"(CREATE FUNCTION note(int) RETURNS int LANGUAGE sql AS 'INSERT INTO sales VALUES ($1) RETURNING id')");
+  sell([](Step& step, int sale) {
+    if (sale % 3 == 0) return !step.query("UPDATE tally SET n = n + 1 RETURNING note($1)", sale).empty();
+    const auto* read = sale % 3 == 1 ? "SELECT n, note($1) FROM tally"
+                                     : "WITH made AS (INSERT INTO sales VALUES ($1)) SELECT n, 0 FROM tally";
+    const auto [before, id] = step.query<int, int>(read, sale).at(0);
+    return step.query("UPDATE tally SET n = $1", before + 1).empty();
+  });
+  EXPECT_EQ(sql("kiosk", "TABLE tally"), sales);
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales"), sales);
+}
+
+/// Each call carries a value that a second run would not repeat.
+TEST_F(SharedRows, OwnWritesAndTheTimeDoNotRunAStepAgainAfterItsCall) {
+  create(
+      "CREATE TABLE payments (id serial, sale int, state text); CREATE VIEW aged AS SELECT n, now() FROM tally; "
+      "GRANT USAGE ON payments_id_seq TO PUBLIC");
+  sell([](Step& step, int sale) {
+    const auto value = [&](const std::string& text) { return step.sql(text, {}).at(0).at(0).value_or(""); };
+    if (sale % 2 == 0) {
+      step.call(value(sale % 4 == 0 ? "SELECT now FROM aged" : "SELECT extract(epoch FROM now()) + n FROM tally"),
+                [](const auto&) {});
+      return step.query("UPDATE tally SET n = 0").empty();
+    }
+    if (!step.query("SELECT id FROM payments WHERE sale = $1", sale).empty()) return false;
+    step.call(value("INSERT INTO payments (sale) VALUES (" + std::to_string(sale) + ") RETURNING id"),
+              [](const auto&) {});
+    return step.query("UPDATE payments SET state = 'paid' WHERE sale = $1", sale).empty();
+  });
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM payments WHERE state = 'paid'"), sales / 2);
+}
+
+TEST_F(SharedRows, NoLockOnATableSpansACall) {
+  std::atomic<int> calls = 0;
+  sell([&](Step& step, int sale) {
+    if (!step.query("SELECT FROM sales WHERE id = $1", sale).empty()) return false;
+    step.query("INSERT INTO sales VALUES ($1) ON CONFLICT (id) DO UPDATE SET id = excluded.id", sale);
+    // Two calls have to be in progress together. Later sales come only after the first ten.
+    return step.call("charge", [&](const auto&) { return ++calls > 1 || eventually([&] { return calls > 1; }); });
+  });
+  EXPECT_EQ(events("kiosk", "Charged"), sales);
+}
+
+TEST_F(SharedRows, RollbackBetweenTwoWritesStillEnds) {
+  sell([](Step& step, int sale) {
+    const auto [before] = step.query<int>("SELECT n FROM tally").at(0);
+    step.query("UPDATE tally SET n = $1", before + 5);
+    step.query("SAVEPOINT trial");
+    step.query("INSERT INTO sales VALUES ($1)", sale);
+    step.query("ROLLBACK TO trial");
+    return step.query("UPDATE tally SET n = $1", before + 1).empty();
+  });
+  EXPECT_EQ(sql("kiosk", "TABLE tally"), sales);
 }
 
 TEST_F(SharedRows, QueryWhoseResultAlwaysDiffersStillEnds) {
