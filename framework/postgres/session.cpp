@@ -85,13 +85,14 @@ void Session::later(const Statement& statement, ParameterList parameters, Answer
   waiting_.push_back({{.statement = &statement, .parameters = std::move(parameters)}, std::move(answered)});
 }
 
-void Session::end_step(StepEnd how) {
+void Session::end_step(StepEnd how, const Statement* first) {
   is_in_step_ &= how != StepEnd::contained;
   if (!connection_ || how == StepEnd::contained) return;  // a caller's session is its own
   step_end_ = {{.statement = &check_deferred, .of_step = true},
                {.statement = &defer_again},
                {.statement = &close_cursors},
                {.statement = &drop_temporary}};
+  if (first != nullptr) step_end_.insert(step_end_.begin(), {.statement = first});
   if (!setup().has_pooler) step_end_.push_back({.statement = &reset_settings});
   step_end_.push_back({.text = setup().restore, .recurs = true});
   if (how == StepEnd::now) exchange({});

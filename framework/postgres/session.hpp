@@ -48,7 +48,8 @@ class Session {
     contained,  ///< the same, and the step has left nothing behind
   };
   /// Runs the deferred triggers under the step's settings, and then drops its settings, cursors and temporary tables.
-  void end_step(StepEnd how);
+  /// `first` goes before all that, if it is not null.
+  void end_step(StepEnd how, const Statement* first);
   [[nodiscard]] bool is_unused() const { return !begun_ && waiting_.empty(); }
   /// Undoes all statements so far, and keeps the connection.
   void start_over();

@@ -67,7 +67,7 @@ std::optional<std::vector<SqlRow>> StepSql::try_to_run(std::string_view statemen
 
 Rows StepSql::run_recoverably(Command command, bool any_rejection) {
   const bool is_first = !std::exchange(has_first_savepoint_, true);
-  if (is_first) begins_transaction_ = session_.is_unused();
+  if (is_first) begins_transaction_ = session_.is_unused() && !SqlTokens(command.text, 1)[0].is("set");
   try {
     if (is_first && begins_transaction_) return session_.run(std::move(command));
     if (is_first) return std::move(session_.run_all({{.statement = &mark_step}, std::move(command)})[1]);
@@ -137,8 +137,8 @@ void StepSql::end(Session::StepEnd how) {
   if (std::exchange(has_begun_, false)) require_intact_block();
   has_failed_block_ = false;
   if (failure_) std::rethrow_exception(std::exchange(failure_, nullptr));
-  if (has_savepoint && !begins_transaction_ && how == Session::StepEnd::now) session_.later(keep_step, {});
-  session_.end_step(how);
+  // The release also ends a SET TRANSACTION READ ONLY.
+  session_.end_step(how, has_savepoint && !begins_transaction_ ? &keep_step : nullptr);
 }
 
 }  // namespace quadrille::postgres

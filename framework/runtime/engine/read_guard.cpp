@@ -23,21 +23,31 @@ bool is_repeatable(const SqlEffects& query) { return query.writes.empty() && !qu
 void ReadGuard::note(const Statement& statement) {
   if (!statement.effects.shape.returns_rows || statement.effects.reads.empty()) return;
   Query query{statement};
-  if (const auto early = early_.find(query.effects.shape.names); early != early_.end()) query.early = early->second;
-  for (const auto& need : query.early)
-    if (!is_narrow_ || !need.targets.empty()) query.checked.insert(need);
+  if (const auto early = early_.find(query.effects.shape.names); early != early_.end())
+    query.checked = query.early = early->second;
+  query.precedes_call = is_pinned_;
+  query.follows_savepoint = has_savepoint_;
   query.follows_write =
       std::ranges::any_of(query.effects.reads, [this](const std::string& table) { return written_.contains(table); });
   queries_.push_back(std::move(query));
 }
 
-void ReadGuard::note_call() {
+void ReadGuard::note_call(bool is_in_transaction) {
   has_called_ = true;
+  is_pinned_ |= is_in_transaction;
   for (auto& query : queries_) query.precedes_call = true;
 }
 
-void ReadGuard::note_rollback() {
-  for (auto& query : queries_) query.checked.clear();
+void ReadGuard::note_control(SqlControl control, bool undoes_all) {
+  has_savepoint_ |= control == SqlControl::begin || control == SqlControl::savepoint;
+  if (control != SqlControl::rollback && control != SqlControl::rollback_to) return;
+  for (auto& query : queries_) {
+    query.checked = query.early;
+    if (!(undoes_all || query.follows_savepoint) || !is_repeatable(query.effects) || query.effects.varies) continue;
+    query.checked.clear();
+    query.early.clear();
+    query.precedes_write = false;
+  }
 }
 
 std::vector<ReadGuard::Check> ReadGuard::checks_before(const Statement& writer) {
@@ -46,13 +56,12 @@ std::vector<ReadGuard::Check> ReadGuard::checks_before(const Statement& writer) 
     for (std::size_t i = 0; i < queries_.size(); ++i) {
       auto& query = queries_[i];
       if (!query.effects.reads.contains(write.table) || query.checked.contains({write})) continue;
+      if (is_pinned_) known_.before_writes.set(query.text, true);
       const auto lock = lock_for(query, write, !query.rows.empty());
       const auto need = need_of(lock, write, writer);
       // Only then does another result prove that someone else has written.
       const bool is_comparable = is_repeatable(query.effects) && !query.effects.varies && !query.precedes_write;
-      if (query.checked.contains(need) ||
-          (!is_comparable && (query.early.contains(need) || query.early.contains({write}))))
-        continue;
+      if (query.checked.contains(need)) continue;
       if (query.precedes_call && (!is_comparable || write.kind < SqlWrite::Kind::overwrites)) continue;
       checks.push_back({i, need});
       query.checked.insert(need);
@@ -72,7 +81,7 @@ std::vector<ReadGuard::Check> ReadGuard::checks_before(const Statement& writer) 
 ReadGuard::Lock ReadGuard::lock_for(const Statement& query, const SqlWrite& write, bool has_rows) const {
   using enum SqlWrite::Kind;
   const bool is_lockable =
-      query.effects.is_lockable && is_repeatable(query.effects) && !unlockable_.contains(query.text);
+      query.effects.is_lockable && is_repeatable(query.effects) && !known_.unlockable.contains(query.text);
   if (write.kind != inserts && is_lockable && has_rows) return Lock::rows;
   // A write that replaces no value only has to be ordered among the steps that have read the table.
   return write.kind == upserts || (write.kind == overwrites && !is_lockable) ? Lock::table : Lock::turn;
@@ -106,7 +115,7 @@ std::optional<std::vector<SqlRow>> ReadGuard::lock_rows(Transaction& transaction
                                                         const SqlWrite& write) {
   if (lock_for(query, write, true) != Lock::rows) return std::nullopt;
   auto rows = transaction.try_step_sql(with_row_locks(query.text, write.table), query.parameters);
-  if (!rows) unlockable_.set(query.text, true);
+  if (!rows) known_.unlockable.set(query.text, true);
   return rows;
 }
 
@@ -143,6 +152,10 @@ bool ReadGuard::holds(Transaction& transaction, const Check& check, const Statem
   return false;
 }
 
+void ReadGuard::note_decision() {
+  for (const auto& text : first_queries_) known_.after_calls.set(text, true);
+}
+
 void ReadGuard::lock_tables(Transaction& transaction) {
   if (const auto whole = early_.find({}); whole != early_.end() && !is_narrow_)
     for (const auto& need : whole->second) lock_table(transaction, {}, need, true);
@@ -156,6 +169,13 @@ std::vector<SqlRow> ReadGuard::run(Transaction& transaction, const Statement& st
   };
   for (const auto& write : shape.writes)
     if (reads_its_table(shape, write)) lock_table(transaction, statement, {write}, false);
+  // This run must not be repeated, so a query locks its rows unless it is known to precede no write.
+  if (is_pinned_ && shape.kind == SqlShape::Kind::query && statement.effects.is_lockable &&
+      is_repeatable(statement.effects) && !shape.sources.empty() &&
+      (known_.before_writes.contains(statement.text) || !known_.after_calls.contains(statement.text))) {
+    static_cast<void>(transaction.try_step_sql(with_row_locks(statement.text, ""), statement.parameters));
+    first_queries_.push_back(statement.text);
+  }
   if (!locks_early(statement.effects)) return send();
   std::map<Need, std::vector<SqlRow>> locked;
   for (const auto& need : early_.at(shape.names)) {

@@ -37,6 +37,13 @@ class KnownStatements {
   Recent<std::string, bool> texts_{1'000, 1U << 20U};
 };
 
+/// What an instance has learned about the queries of its steps.
+struct KnownQueries {
+  KnownStatements unlockable;     ///< the server has refused them a locking clause
+  KnownStatements after_calls;    ///< they have been sent in a run that must not be repeated
+  KnownStatements before_writes;  ///< and such a run has written what they read
+};
+
 /// Prevents lost updates in one run of a step. Before the step writes a table that a query has read, that query is
 /// repeated under a lock. If its rows differ, the step runs again and takes the lock with the query.
 class ReadGuard {
@@ -53,18 +60,20 @@ class ReadGuard {
   };
 
   /// `is_narrow`: until its call, the step locks no table, and takes turns only with the same query and parameters.
-  /// `unlockable` has the queries to which the server has refused a locking clause.
-  ReadGuard(EarlyLocks early, bool is_narrow, KnownStatements& unlockable)
-      : early_(std::move(early)), is_narrow_(is_narrow), unlockable_(unlockable) {}
+  ReadGuard(EarlyLocks early, bool is_narrow, KnownQueries& known)
+      : early_(std::move(early)), is_narrow_(is_narrow), known_(known) {}
 
   /// Remembers a statement that has run, if it has returned what it has read without a lock.
   void note(const Statement& statement);
   /// The queries so far are checked only for writes that overwrite, because a rerun might leave out this call.
-  void note_call();
-  /// The locks so far may be gone.
-  void note_rollback();
-  /// It is not narrow, and has a lock that steps on other rows wait for.
-  [[nodiscard]] bool has_wide_lock() const { return has_wide_lock_; }
+  /// After a call in a transaction, which may carry an id that it has drawn, that holds for later queries too.
+  void note_call(bool is_in_transaction);
+  /// A rollback releases the locks that were taken after its savepoint.
+  void note_control(SqlControl control, bool undoes_all);
+  /// The run has sent all its statements.
+  void note_decision();
+  /// It has a lock that steps on other rows wait for, and could run again without it.
+  [[nodiscard]] bool has_wide_lock() const { return has_wide_lock_ && !is_pinned_; }
 
   [[nodiscard]] std::vector<Check> checks_before(const Statement& writer);
   /// The checks and the write for a shared transaction. Empty if a check is not possible there.
@@ -88,7 +97,8 @@ class ReadGuard {
   struct Query : Statement {
     std::set<Need> early{};  ///< whose locks it has run under
     std::set<Need> checked{};
-    bool precedes_call = false;
+    bool precedes_call = false;  ///< or follows one in its transaction
+    bool follows_savepoint = false;
     bool follows_write = false;   ///< of a table that it reads
     bool precedes_write = false;  ///< the same
   };
@@ -106,10 +116,13 @@ class ReadGuard {
   const EarlyLocks early_;
   const bool is_narrow_;
   EarlyLocks needed_ = early_;
-  KnownStatements& unlockable_;
+  KnownQueries& known_;
   std::vector<Query> queries_;
   std::set<std::string> written_;
+  std::vector<std::string> first_queries_;  ///< for KnownQueries::after_calls
   bool has_called_ = false;
+  bool is_pinned_ = false;  ///< it has called in its transaction
+  bool has_savepoint_ = false;
   bool has_wide_lock_ = false;
   bool is_costly_ = false;
 };

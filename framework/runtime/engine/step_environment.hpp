@@ -27,7 +27,7 @@ struct StepEnvironment {
   Places reading_connections{1};
   KnownStatements slow_statements;
   KnownStatements rejected_statements;
-  KnownStatements unlockable_queries;
+  KnownQueries queries;
   Orphans orphans;
   KnownBalances balances;
   std::recursive_mutex service_mutex;

@@ -79,7 +79,10 @@ std::optional<StepSession::Result> StepRun::run() {
   state.calls.records = unit_.journal().calls.records;
   state.early_locks = session.reads().needed();
   state.locks_are_costly |= session.reads().is_costly();
-  state.calls_under_lock |= result->has_called && session.reads().has_wide_lock() && result->rerun == Rerun::call;
+  if (result->rerun == Rerun::call && session.reads().has_wide_lock()) {
+    state.calls_under_lock = true;
+    state.early_locks.clear();  // their narrow form would not cover a write after the call
+  }
   if (result->rerun || failure) result->own.reset();
   if (result->rerun == Rerun::rows_changed && ++state.changed_reads > environment_.tuning.free_changed_reads) {
     failure = {Failure::Kind::transient,
@@ -97,7 +100,7 @@ std::optional<StepSession::Result> StepRun::run() {
       failure->reason += unit_.journal().advice();
     if (state.changed_reads > 0 && job->has_open_call() && failure->hopeless())
       failure->reason.insert(
-          0, "rows that the step had read have changed, so it ran again (FOR UPDATE before its call prevents that): ");
+          0, "rows that the step had read have changed, so it ran again (FOR UPDATE in its query prevents that): ");
     job->fail(std::move(*failure), environment_.clock.steady(), environment_.tuning);
     if (state.failure) state.basis = chain_.last;
   } else {

@@ -25,7 +25,7 @@ StepSession::StepSession(StepEnvironment& environment, const Job& job, Terms ter
             return balances;
           },
           environment.balances),
-      reads_(terms_.habits.early_locks, job.state.calls_under_lock, environment.unlockable_queries) {}
+      reads_(terms_.habits.early_locks, job.state.calls_under_lock, environment.queries) {}
 
 void StepSession::restart(Rerun reason) {
   if (!result_.rerun) result_.rerun = reason;
@@ -149,7 +149,7 @@ void StepSession::release_log() {
 
 void StepSession::defer_nothing() {
   may_defer_ = is_optimistic_ = false;
-  reads_.note_call();
+  reads_.note_call(is_open_);
 }
 
 void StepSession::before_outside_call() {
@@ -185,6 +185,7 @@ std::optional<StepSession::Result> StepSession::finish() {
   const std::scoped_lock lock(mutex_);
   if (std::exchange(phase_, Phase::over) == Phase::over) return std::nullopt;
   auto result = std::move(result_);
+  if (!result.rerun && !result.error) reads_.note_decision();
   if (crash_) std::rethrow_exception(crash_);
   if (result.own) {
     result.own->transaction->limit_lock_waits({});

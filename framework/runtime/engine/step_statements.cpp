@@ -59,7 +59,7 @@ std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const
     }
   });
   if (rerun) restart(*rerun);
-  if (control == SqlControl::rollback || control == SqlControl::rollback_to) reads_.note_rollback();
+  reads_.note_control(control, undoes);
   reads_.note(one);
   return std::move(one.rows);
 }

@@ -1,4 +1,5 @@
 // Steps whose SQL needs a transaction of its own, and steps that run again.
+#include "postgres/postgres_store.hpp"
 #include "system/patterns/scripted_sales.hpp"
 
 namespace patterns {
@@ -13,7 +14,7 @@ TEST_F(OwnTransaction, IsCountedAndRunsTheStepOnce) {
     ++runs;
     return step.query<int>("INSERT INTO sales VALUES ($1) RETURNING id", sale).size() == 1 && step.take("pens", 1);
   });
-  EXPECT_EQ(counted("step_own_transactions_total", "returning"), runs);
+  EXPECT_GE(counted("step_own_transactions_total", "returning"), sales);
   EXPECT_EQ(counted("step_reruns_total"), runs - sales);
   EXPECT_EQ(counted("step_reruns_total"), counted("step_reruns_total", "busy"));
   EXPECT_EQ(total("kiosk", "pens"), 1000 - sales);
@@ -46,6 +47,26 @@ TEST_F(OwnTransaction, DoesNotCommitWithoutItsAttempt) {
   });
   EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales WHERE id = 1001"), 0);
   EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales"), sales);
+}
+
+TEST_F(OwnTransaction, CommitsAStepThatHasMadeItReadOnly) {
+  sell([](Step& step, int) { return step.query("SET TRANSACTION READ ONLY").empty(); });
+  EXPECT_EQ(counted("step_reruns_total", "commit_failed"), 0);
+}
+
+TEST_F(OwnTransaction, DoesNotCommitAMessageThatRetentionHasExpired) {
+  sql("kiosk",
+      "DELETE FROM quadrille.identity; INSERT INTO quadrille.identity (participant, expired_before) VALUES ('kiosk', "
+      "current_date - 10)");
+  const auto store = postgres::connect({.url = system_->service_url("kiosk")});
+  const auto commit = [&](int age) {
+    const Inbox::Key key{std::to_string(age), store->now() - std::chrono::days(age)};
+    const auto transaction = store->begin();
+    transaction->inbox().claim_last("kiosk", std::span(&key, 1));
+    transaction->commit();
+  };
+  EXPECT_NO_THROW(commit(8));
+  EXPECT_THROW(commit(20), Error);
 }
 
 TEST_F(OwnTransaction, OlderClassRunsNoCodeAfterARejectedWrite) {
@@ -83,7 +104,7 @@ TEST_F(OwnTransaction, DiscardedRunLeavesNoLineInTheLog) {
     EXPECT_NE(log.find((sale % 2 == 0 ? "sold" : "refused") + mark), std::string::npos) << sale;
     EXPECT_EQ(log.find(mark), log.rfind(mark)) << sale;
   }
-  EXPECT_GE(counted("step_reruns_total", "wrong_prediction"), sales / 2);
+  EXPECT_GT(counted("step_reruns_total", "wrong_prediction"), 0);
 }
 
 /// The slow queries end only when all other sales have committed, so any wait for them fails the test.

@@ -187,6 +187,31 @@ TEST_F(SharedRows, OwnWritesAndTheTimeDoNotRunAStepAgainAfterItsCall) {
   EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM payments WHERE state = 'paid'"), sales / 2);
 }
 
+TEST_F(SharedRows, RunThatHasCalledWithADrawnIdLocksAtOnce) {
+  create("CREATE TABLE payments (id serial); GRANT USAGE ON payments_id_seq TO PUBLIC");
+  sell([](Step& step, int sale) {
+    const auto [id] = step.query<std::string>("INSERT INTO payments DEFAULT VALUES RETURNING id").at(0);
+    step.call(id, [](const auto&) {});
+    step.query("SELECT count(*) FROM sales");
+    step.query("INSERT INTO sales VALUES ($1)", sale);
+    const auto [before] = step.query<int>("SELECT n FROM tally").at(0);
+    return step.query("UPDATE tally SET n = $1", before + 1).empty();
+  });
+  EXPECT_EQ(sql("kiosk", "TABLE tally"), sales);
+  EXPECT_EQ(counted("step_reruns_total", "rows_changed"), 0);
+}
+
+TEST_F(SharedRows, RollbackOfTheQueryLosesNoUpdate) {
+  sell([](Step& step, int) {
+    step.query("BEGIN");
+    const auto [before] = step.query<int>("SELECT n FROM tally").at(0);
+    step.query("UPDATE tally SET n = 0");
+    step.query("ROLLBACK");
+    return step.query("UPDATE tally SET n = $1", before + 1).empty();
+  });
+  EXPECT_EQ(sql("kiosk", "TABLE tally"), sales);
+}
+
 TEST_F(SharedRows, NoLockOnATableSpansACall) {
   std::atomic<int> calls = 0;
   sell([&](Step& step, int sale) {
