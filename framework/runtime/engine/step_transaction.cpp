@@ -156,11 +156,12 @@ JobRows StepTransaction::read(Transaction& transaction, UnitOfWork& unit, TimePo
 JobRows StepTransaction::assume(Transaction& transaction, UnitOfWork& unit, TimePoint now) {
   const auto& part = environment_.part;
   const auto& job = jobs_.front();
-  JobRows rows{transaction,
-               {part.name(), part.fingerprint()},
-               now,
-               unit.tally(),
-               Gate(transaction, part.name(), job->state.admitted_at.value(), {})};
+  JobRows rows{
+      transaction,
+      {part.name(), part.fingerprint()},
+      now,
+      unit.tally(),
+      Gate(transaction, part.name(), job->state.admitted_at.value_or(std::map<StreamName, std::uint64_t>()), {})};
   rows.calls = job->state.calls.records;
   assume_claimed(jobs_, rows);
   return rows;
@@ -169,7 +170,8 @@ JobRows StepTransaction::assume(Transaction& transaction, UnitOfWork& unit, Time
 void StepTransaction::assume_claimed(std::span<const JobPtr> decided, JobRows& rows) {
   RowRequest request;
   for (const auto& job : decided) {
-    for (const auto& [stream, version] : job->state.decision->based_on) versions_.emplace(stream, version);
+    if (const auto& decision = job->state.decision)
+      for (const auto& [stream, version] : decision->based_on) versions_.emplace(stream, version);
     const auto claims = request.claims.size();
     job->request(request);
     if (request.claims.size() > claims)

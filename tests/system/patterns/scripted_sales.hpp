@@ -73,6 +73,7 @@ class ScriptedSales : public PatternSystem {
       ASSERT_TRUE(records("kiosk", "Charged|Declined", end)) << runtimes.front().failure();
     }
     if (const auto answer = httplib::Client("127.0.0.1", port).Get("/metrics")) metrics_ = answer->body;
+    EXPECT_FALSE(metrics_.empty());
   }
 
   /// The sum of the series of step Charge whose lines contain that reason.

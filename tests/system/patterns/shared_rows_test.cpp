@@ -167,31 +167,31 @@ TEST_F(SharedRows, StatementThatReadsAndWritesIsSentOnceAndLosesNoUpdate) {
   EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales"), sales);
 }
 
-/// Each call carries a value that a second run would not repeat.
+/// A call may carry an id or a time that a second run would not repeat.
 TEST_F(SharedRows, OwnWritesAndTheTimeDoNotRunAStepAgainAfterItsCall) {
   create(
       "CREATE TABLE payments (id serial, sale int, state text); CREATE VIEW aged AS SELECT n, now() FROM tally; "
       "GRANT USAGE ON payments_id_seq TO PUBLIC");
   sell([](Step& step, int sale) {
-    const auto value = [&](const std::string& text) { return step.sql(text, {}).at(0).at(0).value_or(""); };
     if (sale % 2 == 0) {
-      step.call(value(sale % 4 == 0 ? "SELECT now FROM aged" : "SELECT extract(epoch FROM now()) + n FROM tally"),
-                [](const auto&) {});
+      step.query(sale % 4 == 0 ? "SELECT now FROM aged" : "SELECT extract(epoch FROM now()) + n FROM tally");
+      step.call("charge", [](const auto&) {});
       return step.query("UPDATE tally SET n = 0").empty();
     }
     if (!step.query("SELECT id FROM payments WHERE sale = $1", sale).empty()) return false;
-    step.call(value("INSERT INTO payments (sale) VALUES (" + std::to_string(sale) + ") RETURNING id"),
-              [](const auto&) {});
+    step.query("INSERT INTO payments (sale) VALUES ($1) RETURNING id", sale);
+    step.call("charge", [](const auto&) {});
     return step.query("UPDATE payments SET state = 'paid' WHERE sale = $1", sale).empty();
   });
   EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM payments WHERE state = 'paid'"), sales / 2);
+  EXPECT_EQ(counted("step_reruns_total", "rows_changed"), 0);
 }
 
 TEST_F(SharedRows, RunThatHasCalledWithADrawnIdLocksAtOnce) {
   create("CREATE TABLE payments (id serial); GRANT USAGE ON payments_id_seq TO PUBLIC");
   sell([](Step& step, int sale) {
-    const auto [id] = step.query<std::string>("INSERT INTO payments DEFAULT VALUES RETURNING id").at(0);
-    step.call(id, [](const auto&) {});
+    step.query("INSERT INTO payments DEFAULT VALUES RETURNING id");
+    step.call("charge", [](const auto&) {});
     step.query("SELECT count(*) FROM sales");
     step.query("INSERT INTO sales VALUES ($1)", sale);
     const auto [before] = step.query<int>("SELECT n FROM tally").at(0);
@@ -221,6 +221,7 @@ TEST_F(SharedRows, NoLockOnATableSpansACall) {
     return step.call("charge", [&](const auto&) { return ++calls > 1 || eventually([&] { return calls > 1; }); });
   });
   EXPECT_EQ(events("kiosk", "Charged"), sales);
+  EXPECT_EQ(sql("kiosk", "SELECT max(attempt) FROM quadrille.events"), 1) << "an idle transaction has timed out";
 }
 
 TEST_F(SharedRows, RollbackBetweenTwoWritesStillEnds) {
