@@ -131,7 +131,8 @@ class Job {
     bool was_interrupted = false;  ///< another instance has begun it
     bool has_timed_out = false;    ///< so its thread may still end the process
     EarlyLocks early_locks;
-    bool calls_under_lock = false;  ///< a run has come to a call with ReadGuard::has_wide_lock()
+    /// The answers that it had when a run came to a call with ReadGuard::has_wide_lock().
+    std::optional<std::ptrdiff_t> narrow_until;
     bool locks_are_costly = false;  ///< see ReadGuard::is_costly()
     /// What was applied of its streams when its attempt began. Set if the attempt alone keeps the job admitted.
     std::optional<std::map<StreamName, std::uint64_t>> admitted_at;
@@ -214,6 +215,9 @@ class Job {
 
   /// Takes the job's records, and keeps the results of its run that they lack.
   void load_calls(std::span<const CallRecord> stored, TimePoint now);
+  [[nodiscard]] std::ptrdiff_t answers() const {
+    return std::ranges::count_if(state.calls.records, &CallRecord::has_provider_answer);
+  }
   [[nodiscard]] bool has_open_call() const { return std::ranges::any_of(state.calls.records, &CallRecord::is_open); }
 
   JobSource& source;

@@ -33,9 +33,12 @@ void ReadGuard::note(const Statement& statement) {
 }
 
 void ReadGuard::note_call(bool is_in_transaction) {
-  has_called_ = true;
   is_pinned_ |= is_in_transaction;
-  for (auto& query : queries_) query.precedes_call = true;
+  for (auto& query : queries_) {
+    query.precedes_call = true;
+    if (is_narrow_ && !has_called_) query.checked.clear();  // its locks have not kept other writers away
+  }
+  has_called_ = true;
 }
 
 void ReadGuard::note_control(SqlControl control, bool undoes_all) {

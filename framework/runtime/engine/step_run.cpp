@@ -79,10 +79,7 @@ std::optional<StepSession::Result> StepRun::run() {
   state.calls.records = unit_.journal().calls.records;
   state.early_locks = session.reads().needed();
   state.locks_are_costly |= session.reads().is_costly();
-  if (result->rerun == Rerun::call && session.reads().has_wide_lock()) {
-    state.calls_under_lock = true;
-    state.early_locks.clear();  // their narrow form would not cover a write after the call
-  }
+  if (result->rerun == Rerun::call && session.reads().has_wide_lock()) state.narrow_until = job->answers();
   if (result->rerun || failure) result->own.reset();
   if (result->rerun == Rerun::rows_changed && ++state.changed_reads > environment_.tuning.free_changed_reads) {
     failure = {Failure::Kind::transient,

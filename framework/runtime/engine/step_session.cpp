@@ -11,7 +11,7 @@ StepSession::StepSession(StepEnvironment& environment, const Job& job, Terms ter
       terms_(std::move(terms)),
       key_(job.about.key),
       has_attempt_(job.state.has_attempt),
-      stored_answers_(std::ranges::count_if(job.state.calls.records, &CallRecord::has_provider_answer)),
+      stored_answers_(job.answers()),
       attempt_seen_at_(job.state.loaded_at),
       may_defer_(job.mode() != Mode::direct && !terms_.habits.is_serial),
       is_optimistic_(job.mode() != Mode::direct && job.state.admitted_at),
@@ -25,7 +25,7 @@ StepSession::StepSession(StepEnvironment& environment, const Job& job, Terms ter
             return balances;
           },
           environment.balances),
-      reads_(terms_.habits.early_locks, job.state.calls_under_lock, environment.queries) {}
+      reads_(terms_.habits.early_locks, job.answers() <= job.state.narrow_until.value_or(-1), environment.queries) {}
 
 void StepSession::restart(Rerun reason) {
   if (!result_.rerun) result_.rerun = reason;

@@ -224,6 +224,19 @@ TEST_F(SharedRows, NoLockOnATableSpansACall) {
   EXPECT_EQ(sql("kiosk", "SELECT max(attempt) FROM quadrille.events"), 1) << "an idle transaction has timed out";
 }
 
+TEST_F(SharedRows, WriteAfterACallLosesNoUpdateWhereTheTableWasLeftUnlocked) {
+  create(wallet_schema);
+  sell([](Step& step, int sale) {
+    if (sale % 4 != 0) return step.query("UPDATE wallets SET cents = cents + 1 WHERE account = 0").empty();
+    step.query("INSERT INTO numbers SELECT count(*) FROM numbers");
+    const auto [before] = step.query<int>("SELECT sum(cents) FROM wallets WHERE account = 0").at(0);
+    step.call("charge", [](const auto&) {});
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
+    return !step.query("SELECT store(0, $1)", before + 1).empty();
+  });
+  EXPECT_EQ(sql("kiosk", "SELECT cents FROM wallets WHERE account = 0"), sales);
+}
+
 TEST_F(SharedRows, RollbackBetweenTwoWritesStillEnds) {
   sell([](Step& step, int sale) {
     const auto [before] = step.query<int>("SELECT n FROM tally").at(0);
