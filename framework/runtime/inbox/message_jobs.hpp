@@ -128,6 +128,8 @@ class PendingJob final : public MessageJob {
  private:
   /// False if another instance or an operator has acted since the poll. Locks the row.
   [[nodiscard]] bool is_unchanged(JobRows& rows) const;
+  /// The call of Content::wait has ended. To record the wait now would let later messages pass without a reason.
+  [[nodiscard]] bool has_outlived_its_wait(JobRows& rows) const;
   /// Makes it a pending item if it can be one. Otherwise it is not polled again while items before it are pending.
   void join_items_or_wait(JobRows& rows) const;
 

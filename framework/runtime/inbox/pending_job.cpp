@@ -33,6 +33,13 @@ bool PendingJob::is_unchanged(JobRows& rows) const {
          row->left_type == message_.left_type && row->item == message_.item && row->message == message_.message;
 }
 
+bool PendingJob::has_outlived_its_wait(JobRows& rows) const {
+  if (!content_.wait || content_.crash) return false;
+  const auto key = index_key(sole_key_);
+  return std::ranges::none_of(rows.transaction.calls().of_jobs(std::span(&key, 1), {}),
+                              [this](const CallRecord& call) { return may_hold_up(engine_.context().part, call); });
+}
+
 bool PendingJob::may_wait_aside() const {
   return MessageJob::may_wait_aside() &&
          (message_.item.empty() ? is_ordered(message_) : !wait_name::is_one(message_.item));
@@ -46,7 +53,7 @@ void PendingJob::set_aside(JobRows& rows) {
 bool PendingJob::admit(JobRows& rows) {
   finding_ = Finding::changed;
   check_command(rows);
-  if (!is_unchanged(rows)) return false;
+  if (!is_unchanged(rows) || has_outlived_its_wait(rows)) return false;
   if (is_ordered(message_)) {
     rows.gate.release(message_.stream, message_.version);
     const auto verdict = rows.gate.judge(message_.stream, message_.version, wait_names_);
