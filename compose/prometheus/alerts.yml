@@ -60,10 +60,19 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.participant }} has outside calls with an unknown result"
+          summary: "{{ $labels.participant }} has outside calls that no step has recorded"
           description: >-
-            A provider may have applied calls that it has not answered. `quadrille calls list` shows their keys and whether they
-            are still retried. If the provider cannot answer, look them up there and run `quadrille calls settle`.
+            A provider may have applied calls that it has not answered, or whose step has refused afterwards. `quadrille calls list`
+            shows their keys and whether they are still retried. Look the others up at the provider, and run `quadrille calls settle`.
+      - alert: ProviderAway
+        expr: max by (participant, provider) (provider_away_seconds) > 120
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "provider {{ $labels.provider }} of {{ $labels.participant }} has been away for {{ $value | humanizeDuration }}"
+          description: >-
+            Its calls wait and go on by themselves. `quadrille status` shows how many, and `quadrille where SAGA` shows the error.
+            If the provider is up, check its URL and its token.
   - name: health
     interval: 5s
     rules:

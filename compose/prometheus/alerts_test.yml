@@ -82,6 +82,15 @@ tests:
       - expr: ALERTS{alertname="CallsUnknown", alertstate="firing"}
         eval_time: 25m
         exp_samples: [{labels: 'ALERTS{alertname="CallsUnknown", alertstate="firing", severity="warning", participant="payment"}', value: 1}]
+  - name: ProviderAway
+    interval: 1m
+    input_series:
+      - {series: 'provider_away_seconds{participant="payment", provider="bank", instance="a"}', values: 0x10 0+60x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="ProviderAway", alertstate="firing"}', eval_time: 12m, exp_samples: []}
+      - expr: ALERTS{alertname="ProviderAway", alertstate="firing"}
+        eval_time: 20m
+        exp_samples: [{labels: 'ALERTS{alertname="ProviderAway", alertstate="firing", severity="critical", participant="payment", provider="bank"}', value: 1}]
   - name: ParticipantSilent
     interval: 1m
     input_series:

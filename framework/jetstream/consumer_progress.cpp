@@ -2,6 +2,7 @@
 
 #include "jetstream/consumer_begin.hpp"
 #include "jetstream/inquiry.hpp"
+#include "quadrille/error.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -26,6 +27,14 @@ ConsumerProgress progress_in(const nlohmann::json& info) {
           .delivered = sequence(info, "delivered"),
           .ack_floor = sequence(info, "ack_floor"),
           .since = where_it_began(info)};
+}
+
+std::uint64_t last_sequence_of(Connection& connection, const std::string& stream) {
+  const auto info =
+      nlohmann::json::parse(connection.request("$JS.API.STREAM.INFO." + stream, "", inquiry_patience), nullptr, false);
+  if (!info.is_object() || !info.contains("state"))
+    throw Error(Disposition::retry, "NATS does not report the state of stream " + stream);
+  return info["state"].value("last_seq", std::uint64_t{0});
 }
 
 std::vector<ConsumerProgress> consumer_progress(Connection& connection, const std::string& stream, const Layout& layout,

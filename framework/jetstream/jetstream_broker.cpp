@@ -71,6 +71,9 @@ class JetStreamBroker final : public Broker {
     const bool look = topology()->consumers.empty() && !consumers.empty() && layout_changed();
     return consumer_progress(consume_, topology()->stream, look ? layout() : topology()->layout, consumers);
   }
+  [[nodiscard]] std::uint64_t last_sequence(const std::string& consumer) override {
+    return last_sequence_of(consume_, topology()->layout.stream_of_consumer(consumer, topology()->stream));
+  }
   [[nodiscard]] std::int64_t ack_window() const override { return topology()->ack_window; }
   [[nodiscard]] std::size_t max_message_bytes() const override {
     return static_cast<std::size_t>(natsConnection_GetMaxPayload(relay_.get()));

@@ -31,4 +31,14 @@ std::set<std::string> MemoryDeployments::newer_types(std::string_view consumer, 
   return types;
 }
 
+std::set<std::string> MemoryDeployments::older_types(std::string_view consumer, std::string_view fingerprint) {
+  std::set<std::string> types;
+  for (const auto& row : *tables_.versions) {
+    if (row.consumer != consumer) continue;
+    if (row.fingerprint == fingerprint) return types;
+    types.insert(row.types.begin(), row.types.end());
+  }
+  return {};
+}
+
 }  // namespace quadrille::memory

@@ -13,6 +13,7 @@ class MemoryDeployments final : public Deployments {
   void note_version(std::string_view consumer, std::string_view fingerprint,
                     std::span<const std::string> types) override;
   [[nodiscard]] std::set<std::string> newer_types(std::string_view consumer, std::string_view fingerprint) override;
+  [[nodiscard]] std::set<std::string> older_types(std::string_view consumer, std::string_view fingerprint) override;
 
  private:
   Tables& tables_;

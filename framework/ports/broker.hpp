@@ -160,6 +160,8 @@ class Broker {
                                                      std::size_t enough, std::chrono::milliseconds longest) = 0;
   /// Of those of the durables that are there and may be looked at.
   [[nodiscard]] virtual std::vector<ConsumerProgress> progress(std::span<const std::string> consumers) = 0;
+  /// The sequence of the newest message in the stream of this durable. Throws Error if the broker does not answer.
+  [[nodiscard]] virtual std::uint64_t last_sequence(const std::string& /*consumer*/) { return UINT64_MAX; }
   /// How many deliveries a consumer of ensure() may have unacknowledged. An account can have a lower limit.
   [[nodiscard]] virtual std::int64_t ack_window() const { return ConsumerSpec{}.max_ack_pending; }
   /// The largest message the broker takes, headers included, in bytes.

@@ -133,7 +133,7 @@ class Calls {
   /// The unknown and the abandoned calls, oldest first. Of those that started before `overdue`, also one without a
   /// result, one that has lost its job, and one whose error is replayed.
   [[nodiscard]] virtual std::vector<CallRecord> unknown(TimePoint overdue, std::size_t limit) = 0;
-  /// The saga of the Step::call() with this key, if that is pending, listed or answered by an operator.
+  /// The saga of the Step::call() with this key, if that is pending, listed or answered.
   [[nodiscard]] virtual std::string saga_of(const std::string& key) = 0;
   /// The requests and answers of these sagas expire no later than this.
   virtual void shorten(std::span<const std::string> saga_ids, TimePoint expires_at) = 0;

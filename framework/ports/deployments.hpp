@@ -21,6 +21,8 @@ class Deployments {
                             std::span<const std::string> types) = 0;
   /// The types of events for which versions have steps that were first noted after this one, and last within a week.
   [[nodiscard]] virtual std::set<std::string> newer_types(std::string_view consumer, std::string_view fingerprint) = 0;
+  /// The types of events for which versions have had steps that were first noted before this one.
+  [[nodiscard]] virtual std::set<std::string> older_types(std::string_view consumer, std::string_view fingerprint) = 0;
   /// Layout::text() of the newest checkpoint; empty if there is none.
   [[nodiscard]] virtual std::string last_layout() { return {}; }
 };

@@ -85,10 +85,10 @@ constexpr Statement find_saga_of_call{"find the saga of a call",
                                       "SELECT saga_id FROM quadrille.calls WHERE name = $1 AND (stage = 1 OR ((stage = "
                                       "2 OR status = 3) AND NOT handed_over))",
                                       Statement::Effect::reads};
-// No index serves this one, which runs only when an operator corrects an answer.
+// No index serves this one, which runs only when an operator settles a call that is not listed.
 constexpr Statement find_saga_of_settled_call{
-    "find the saga of a settled call", "SELECT saga_id FROM quadrille.calls WHERE name = $1 AND status = 6 LIMIT 1",
-    Statement::Effect::reads};
+    "find the saga of a settled call",
+    "SELECT saga_id FROM quadrille.calls WHERE name = $1 AND status IN (2, 6) LIMIT 1", Statement::Effect::reads};
 constexpr Statement shorten_calls{
     "set when calls expire",
     "UPDATE quadrille.calls SET expires_at = to_timestamp($2::bigint / 1000000.0) WHERE ctid = ANY (ARRAY(SELECT "

@@ -24,6 +24,18 @@ constexpr Statement find_newer{
     "consumer = $1 AND o.fingerprint = $2 AND n.since > o.since AND n.noted_at > now() - interval '7 days'",
     Statement::Effect::reads};
 
+constexpr Statement find_older{
+    "find subscriptions of older versions",
+    "SELECT DISTINCT unnest(o.types) FROM quadrille.versions n JOIN quadrille.versions o USING (consumer) WHERE "
+    "consumer = $1 AND n.fingerprint = $2 AND n.since > o.since",
+    Statement::Effect::reads};
+
+std::set<std::string> types_in(const Rows& rows) {
+  std::set<std::string> types;
+  for (std::size_t i = 0; i < rows.size(); ++i) types.insert(rows.text(i, 0));
+  return types;
+}
+
 constexpr Statement find_layout{"find the last layout",
                                 "SELECT layout FROM quadrille.checkpoints ORDER BY taken_at DESC LIMIT 1",
                                 Statement::Effect::reads};
@@ -50,10 +62,11 @@ void PostgresDeployments::note_version(std::string_view consumer, std::string_vi
 }
 
 std::set<std::string> PostgresDeployments::newer_types(std::string_view consumer, std::string_view fingerprint) {
-  const auto rows = session_.run(find_newer, {std::string(consumer), std::string(fingerprint)});
-  std::set<std::string> found;
-  for (std::size_t i = 0; i < rows.size(); ++i) found.insert(rows.text(i, 0));
-  return found;
+  return types_in(session_.run(find_newer, {std::string(consumer), std::string(fingerprint)}));
+}
+
+std::set<std::string> PostgresDeployments::older_types(std::string_view consumer, std::string_view fingerprint) {
+  return types_in(session_.run(find_older, {std::string(consumer), std::string(fingerprint)}));
 }
 
 std::string PostgresDeployments::last_layout() {

@@ -38,6 +38,7 @@ quadrille_library(runtime
     control/state_query.cpp
     control/vitals.cpp
     inbox/beginning.cpp
+    inbox/catch_up.cpp
     inbox/dispatcher.cpp
     inbox/message_jobs.cpp
     inbox/pending_job.cpp
@@ -76,6 +77,7 @@ quadrille_library(runtime
     service/store_clock.cpp
     calls/call_journal.cpp
     calls/call_decision.cpp
+    calls/outages.cpp
     calls/step_calls.cpp
     steps/edited_retry.cpp
     steps/effect_step.cpp

@@ -53,6 +53,8 @@ enum class Gauge {
   steps_hanging,         ///< step
   jobs_queued,           //
   recent_crashes,        //
+  provider_away,         ///< provider
+  provider_waiting,      ///< provider
 };
 enum class Histogram {
   saga_duration,         ///< saga

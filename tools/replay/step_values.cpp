@@ -55,7 +55,8 @@ const char* kind_of_effect(const std::string& function) {
 
 std::string result_text(const control::v1::Effect& effect) {
   const auto& function = effect.function();
-  if (effect.exception() != control::v1::Effect::NONE) return {};
+  if (effect.exception() != control::v1::Effect::NONE)
+    return effect.answer().empty() ? "" : answer_text(effect.answer());
   if (effect.redacted_result()) return "(redacted)";
   if (function == "hold" || function == "add") return effect.number() != 0 ? "granted" : "refused";
   if (function == "release" || function == "settle") return std::to_string(effect.number());

@@ -84,14 +84,40 @@ class Step : public detail::compat::OlderStep {
   /// on, and no secrets. A retry of the step and a replay get the stored answer instead of running `function`.
   template <class Function>
   auto call(std::string_view request, const Function& function) -> decltype(function(std::string())) {
+    return call({}, request, function);
+  }
+  /// The same with the name of the provider. While all calls to that provider fail with Error(retry) or Unknown, their
+  /// steps wait for it and use no attempts.
+  template <class Function>
+  auto call(std::string_view provider, std::string_view request, const Function& function)
+      -> decltype(function(std::string())) {
     if (auto* runner = step_runner()) runner->before_call();
-    return answer_of({.request = request}, function);
+    return answer_of({.request = request, .provider = provider}, function);
+  }
+  /// A call that is never sent twice, such as a mail. Returns false instead of throwing if its result is unknown.
+  template <class Function>
+  bool call_once(std::string_view request, const Function& function) {
+    if (auto* runner = step_runner()) runner->before_call();
+    const auto effect_of = [](std::string_view) { return detail::CallEffect::nothing_to_reverse; };
+    return answer_of({.request = request, .terms = {.answer_if_lost = "0", .effect_of = effect_of}},
+                     [&](const std::string& key) { return function(key), true; });
+  }
+  /// The calls that this run has made so far need no reversal, so a refusal does not list them for an operator.
+  void needs_no_reversal() {
+    if (auto* runner = step_runner()) runner->note_no_reversal();
   }
   /// Asks another system for something that changes nothing there, such as a status. Every attempt of the step asks
   /// again. The answer is recorded for replay, so fetch a secret inside the function that needs it.
   template <class Function>
   [[nodiscard]] auto read(std::string_view request, const Function& function) -> decltype(function()) {
-    return answer_of({.request = request, .is_read = true}, [&](const std::string&) { return function(); });
+    return read({}, request, function);
+  }
+  /// The same with the name of the provider, as in call().
+  template <class Function>
+  [[nodiscard]] auto read(std::string_view provider, std::string_view request, const Function& function)
+      -> decltype(function()) {
+    return answer_of({.request = request, .is_read = true, .provider = provider},
+                     [&](const std::string&) { return function(); });
   }
   /// @}
 

@@ -22,6 +22,8 @@ struct JobCalls {
   bool may_repeat = true;
   bool interrupted_without_journal = false;  ///< in a release that kept no call records
   bool edited = false;                       ///< an operator has changed the message
+  /// Not zero while a message that is still in the broker may have cancelled the saga: the wait before a first call.
+  std::chrono::milliseconds catch_up_wait{};
   std::string command_hash{};
   std::string command{};
   std::optional<Deadline> timer{};  ///< see CallStart
@@ -38,6 +40,7 @@ struct CallJournal {
   std::set<std::size_t> undecided;  ///< which are listed for an operator if the steps commit
   CallsByName handed_over;
   std::string reused{};  ///< the keys of stored answers that the steps got, and that no retry asks for again
+  std::optional<Outages::Wait> outage{};  ///< set if the step has failed because a provider is away
 
   /// Throws Error(park) if an earlier attempt has made a call that this one has not reached.
   void check_none_is_left(const Part& part) const;

@@ -25,6 +25,9 @@ bool is_about_configuration() try { throw; } catch (const Error& error) {
   return error.reason_class() == ReasonClass::configuration;
 }
 
+/// A cancelled saga must not keep what such a step has done.
+bool may_be_undone(const contract::Step& step) { return step.kind == v1::COMPENSATABLE || step.kind == v1::PIVOT; }
+
 bool is_retry_after() try { throw; } catch (const RetryAfter&) {
   return true;
 } catch (...) {
@@ -50,13 +53,18 @@ void StepCalls::prepare(std::string answer_type) {
   answer_type_ = std::move(answer_type);
 }
 
-std::optional<std::string> StepCalls::call(std::string_view full_request, const Function& function) {
+std::optional<std::string> StepCalls::call(std::string_view full_request, const Function& function,
+                                           const detail::CallTerms& terms) {
   if (current_)
     stop(Error(Disposition::park,
                "step " + run_.step.name + " makes a call within a call; make them one after the other",
                ReasonClass::technical));
+  if (const auto wait = run_.journal.calls.catch_up_wait;
+      wait.count() > 0 && records_.empty() && may_be_undone(run_.step))
+    stop(RetryAfter(wait, "the participant is catching up, and a later message may have cancelled this saga"));
   using Action = CallDecision::Action;
-  const auto decision = decide(stored_request(full_request));
+  constexpr std::chrono::milliseconds no_limit{-1};  // such a call gets its answer in place of a resend
+  const auto decision = decide(stored_request(full_request), terms.answer_if_lost ? no_limit : run_.step.resend_within);
   const auto index = decision.call;
   if (decision.action != Action::park || decision.reason == CallDecision::Reason::window_ended) {
     reach(index);
@@ -65,11 +73,11 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
   if (decision.action == Action::park) park(index, decision.reason);
   if (decision.action == Action::replay_answer) {
     run_.journal.reused += " " + records_[index].key();
-    return records_[index].answer;
+    return note_answer(index, records_[index].answer, terms);
   }
   try {
     if (decision.action == Action::replay_error) replay_error(records_[*replayed_.insert(index).first]);
-    return send(index, begin_sending(index), function);
+    return note_answer(index, send(index, begin_sending(index), function, terms), terms);
   } catch (const std::exception& error) {
     if (auto& call = records_[index]; !stop_ && call.is_exact() && !call.has_answer()) {
       call.thrown = classify_thrown();
@@ -80,9 +88,43 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
   }
 }
 
-CallDecision StepCalls::decide(const std::string& request) {
+std::optional<std::string> StepCalls::note_answer(std::size_t index, std::optional<std::string> answer,
+                                                  const detail::CallTerms& terms) {
+  using enum detail::CallEffect;
+  const bool is_false = records_[index].answer_type == "bool" && answer == "0";
+  unreversed_.note_answer(index, terms.effect_of && answer ? terms.effect_of(*answer)
+                                 : is_false                ? nothing_to_reverse
+                                                           : unclear);
+  return answer;
+}
+
+void StepCalls::reach_provider(const std::string& provider, const std::function<void()>& request) {
+  if (provider.empty() || run_.cause.is_scenario) return request();
+  auto& outages = run_.part.outages();
+  if (auto wait = outages.admit(provider, job(), run_.now)) {
+    outage_ = std::move(wait);
+    std::rethrow_exception(outage_error_ = std::make_exception_ptr(Error(
+                               Disposition::retry, "the request was not sent, because other requests have failed")));
+  }
+  try {
+    request();
+  } catch (...) {
+    if (stop_ || run_.database.has_failed()) throw;
+    if (const auto thrown = classify_thrown();
+        thrown == Thrown::park || thrown == Thrown::not_yet || is_retry_after()) {
+      outages.note_answer(provider, run_.now);
+    } else {
+      outage_ = outages.note_failure(provider, job(), run_.now);
+      outage_error_ = std::current_exception();
+    }
+    throw;
+  }
+  outages.note_answer(provider, run_.now);
+}
+
+CallDecision StepCalls::decide(const std::string& request, ResendWindow resend_within) {
   auto journal = own_calls();
-  CallRequest asked{.request = request, .now = run_.now, .resend_within = run_.step.resend_within};
+  CallRequest asked{.request = request, .now = run_.now, .resend_within = resend_within};
   auto decision = decide_call(journal, asked);
   for (std::size_t i = 0; decision.replaces_dismissed && i < records_.size(); ++i)
     if (auto& call = records_[i]; is_own(call) && call.is_dismissed() && !run_.journal.reached.contains(i) &&
@@ -209,7 +251,8 @@ CallStatus StepCalls::begin_sending(std::size_t index) {
   return before;
 }
 
-std::optional<std::string> StepCalls::send(std::size_t index, CallStatus before, const Function& function) {
+std::optional<std::string> StepCalls::send(std::size_t index, CallStatus before, const Function& function,
+                                           const detail::CallTerms& terms) {
   const auto outer = std::exchange(current_, index);
   is_resend_ = before.state == CallStatus::State::unknown;
   const auto end_with = [&](CallEvent event, std::optional<std::string> answer) {
@@ -218,15 +261,26 @@ std::optional<std::string> StepCalls::send(std::size_t index, CallStatus before,
     apply(records_[index], event, std::move(answer));
     run_.journal.unsaved.insert(index);
   };
+  const auto give_up = [&](std::string_view answer) {
+    if (const auto* log = run_.part.step_log())
+      log->warn("the call " + records_[index].key() + " may not have arrived, and is sent at most once",
+                {.saga = run_.cause.saga_id, .step = run_.step.name});
+    end_with(CallEvent::answered, std::string(answer));
+    return records_[index].answer;
+  };
+  if (terms.answer_if_lost && is_resend_) return give_up(*terms.answer_if_lost);
   try {
     auto answer = function(records_[index].key());
-    end_with(CallEvent::answered, answer && answer->size() <= max_answer_bytes ? answer : std::nullopt);
+    const bool is_kept = terms.keeps_any_size || (answer && answer->size() <= max_answer_bytes);
+    end_with(CallEvent::answered, is_kept ? answer : std::nullopt);
     return answer;
   } catch (...) {
     // An error of the database or of the runtime, within the function, says nothing about the provider.
-    const auto thrown = stop_ || run_.database.has_failed() ? Thrown::other : classify_thrown();
-    end_with(thrown == Thrown::unknown || thrown == Thrown::other ? CallEvent::not_answered : CallEvent::not_applied,
-             {});
+    const bool is_own_error = stop_ || run_.database.has_failed();
+    const auto thrown = is_own_error ? Thrown::other : classify_thrown();
+    const bool is_unknown = thrown == Thrown::unknown || thrown == Thrown::other;
+    if (terms.answer_if_lost && is_unknown && !is_own_error) return give_up(*terms.answer_if_lost);
+    end_with(is_unknown ? CallEvent::not_answered : CallEvent::not_applied, {});
     throw;
   }
 }
@@ -252,15 +306,33 @@ void StepCalls::step_threw(bool by_effect) {
   if (thrown == Thrown::park && run_.step.start == contract::Start::command)
     for (auto& call : records_)
       if (call.is_open() && call.has_answer()) abandon(call, run_.now);  // the command is refused
-  if (thrown == Thrown::park || thrown == Thrown::not_yet || is_retry_after()) run_.journal.let_others_pass(run_.now);
+  if (outage_error_ == std::current_exception()) run_.journal.outage = outage_;
+  if (thrown == Thrown::park || thrown == Thrown::not_yet || is_retry_after() || run_.journal.outage)
+    run_.journal.let_others_pass(run_.now);
 }
 
 bool StepCalls::has_caught_error() const {
   return std::ranges::any_of(errors_, [this](const auto& error) { return !records_[error.first].has_answer(); });
 }
 
-void StepCalls::step_emits(std::span<const contract::EventType* const> events) {
-  if (!has_caught_error()) return;
+bool StepCalls::is_plain_refusal(std::span<const contract::EventType* const> events) const {
+  const auto is_success = [this](const std::string& event) { return !run_.part.event_type(event).failure; };
+  return !events.empty() && std::ranges::all_of(events, &contract::EventType::failure) && may_be_undone(run_.step) &&
+         std::ranges::any_of(run_.step.emits(), is_success);
+}
+
+std::vector<std::string> StepCalls::step_emits(std::span<const contract::EventType* const> events) {
+  if (has_caught_error()) list_after_caught_error(events);
+  std::vector<std::string> keys;
+  if (!is_plain_refusal(events)) return keys;
+  for (const auto index : unreversed_.after_refusal()) {
+    run_.journal.undecided.insert(index);
+    keys.push_back(records_[index].key());
+  }
+  return keys;
+}
+
+void StepCalls::list_after_caught_error(std::span<const contract::EventType* const> events) {
   const bool undoes = run_.step.kind == v1::COMPENSATION;
   const bool is_done =
       std::ranges::none_of(events, [this](const auto* event) { return run_.step.leaves_open(*event); });

@@ -3,6 +3,7 @@
 #include "core/scope.hpp"
 #include "runtime/calls/call_decision.hpp"
 #include "runtime/calls/call_journal.hpp"
+#include "runtime/calls/unreversed_calls.hpp"
 #include "runtime/steps/cause.hpp"
 #include "runtime/steps/step_database.hpp"
 
@@ -34,16 +35,21 @@ class StepCalls {
   [[nodiscard]] TimePoint step_time() const { return step_time_; }
   /// Precedes every outside call, also one that only reads.
   void prepare(std::string answer_type = {});
-  std::optional<std::string> call(std::string_view request, const Function& function);
+  std::optional<std::string> call(std::string_view request, const Function& function,
+                                  const detail::CallTerms& terms = {});
+  /// Within the function of a call or a read: runs `request`, unless the provider is away. Its temporary failures count
+  /// towards an outage.
+  void reach_provider(const std::string& provider, const std::function<void()>& request);
+  [[nodiscard]] UnreversedCalls& unreversed() { return unreversed_; }
   [[nodiscard]] bool is_within_call() const { return current_.has_value(); }
   /// Within a call's function: an earlier sending of this call may have been applied.
   [[nodiscard]] bool is_resend() const { return is_resend_; }
   void step_returned() const;
   /// Called while the step's exception is handled. `by_effect`: a function of Step has thrown it.
   void step_threw(bool by_effect);
-  /// A refusal after a caught error may leave calls that nothing reverses, so they are listed. So is each failed call
-  /// of a compensation that reports its work as done.
-  void step_emits(std::span<const contract::EventType* const> events);
+  /// A refusal may leave calls that nothing reverses, so they are listed. So is each failed call of a compensation
+  /// that reports its work as done. Returns the keys of the successful calls that a refusal leaves.
+  [[nodiscard]] std::vector<std::string> step_emits(std::span<const contract::EventType* const> events);
 
  private:
   friend class CallsAdapter;
@@ -58,9 +64,13 @@ class StepCalls {
   [[nodiscard]] bool is_own(const CallRecord& call) const;
   [[nodiscard]] std::vector<KnownCall> own_calls() const;
   [[nodiscard]] bool has_caught_error() const;
+  void list_after_caught_error(std::span<const contract::EventType* const> events);
+  [[nodiscard]] bool is_plain_refusal(std::span<const contract::EventType* const> events) const;
+  std::optional<std::string> note_answer(std::size_t index, std::optional<std::string> answer,
+                                         const detail::CallTerms& terms);
   [[nodiscard]] CallRecord new_record(const std::string& request) const;
   /// Begins the call if it is new. CallDecision::call is an index into records_.
-  [[nodiscard]] CallDecision decide(const std::string& request);
+  [[nodiscard]] CallDecision decide(const std::string& request, ResendWindow resend_within);
   [[nodiscard]] std::size_t begin_call(const std::string& request);
   /// Commits the start of a new call, or takes up the one that an ended job has left. Nothing if its name is used up.
   [[nodiscard]] Index claim(CallRecord record);
@@ -68,7 +78,8 @@ class StepCalls {
   void reach(std::size_t index);
   /// Commits that the call is sent. Returns its status before.
   CallStatus begin_sending(std::size_t index);
-  std::optional<std::string> send(std::size_t index, CallStatus before, const Function& function);
+  std::optional<std::string> send(std::size_t index, CallStatus before, const Function& function,
+                                  const detail::CallTerms& terms = {});
   [[noreturn]] void park(std::size_t index, CallDecision::Reason reason);
   /// Ends the step with this error, even if it catches it.
   [[noreturn]] void stop(const auto& error) { std::rethrow_exception(stop_ = std::make_exception_ptr(error)); }
@@ -83,6 +94,9 @@ class StepCalls {
   std::map<std::size_t, std::exception_ptr> errors_;
   std::set<std::size_t> replayed_;
   std::exception_ptr stop_;
+  UnreversedCalls unreversed_;
+  std::exception_ptr outage_error_;  ///< the last error that was due to an outage
+  std::optional<Outages::Wait> outage_;
 };
 
 }  // namespace quadrille::runtime

@@ -12,6 +12,7 @@ struct StepLimit {
   std::uint32_t concurrency = 512;
   double rate = 0;  ///< starts per second; 0: unlimited
   std::chrono::milliseconds timeout = std::chrono::minutes(5);
+  double total_rate = 0;  ///< like `rate`, but of all instances together
 };
 
 /// In place of a step name: the concurrency of all steps together.

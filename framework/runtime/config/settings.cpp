@@ -56,7 +56,8 @@ void add_step_limits(CLI::App& app, StepLimits& limits) {
            }
          },
          "Limit a step in this instance: Charge.concurrency=20 (default 512), Charge.rate=50/s (default none) or "
-         "Charge.timeout=5s (default 5m); *.concurrency=1 runs one step at a time; may be repeated")
+         "Charge.timeout=5s (default 5m); Charge.total-rate=50/s limits all instances together; *.concurrency=1 runs "
+         "one step at a time; may be repeated")
       ->envname("QUADRILLE_STEP_LIMIT")
       ->delimiter(',')
       ->type_name("STEP.LIMIT=VALUE");

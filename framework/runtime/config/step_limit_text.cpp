@@ -27,7 +27,7 @@ void read_step_limit(const std::string& text, StepLimits& limits) {
   const auto require = [&](bool condition, const char* fix) {
     if (!condition) throw std::invalid_argument("'" + text + "': " + fix);
   };
-  constexpr const char* forms = "write STEP.concurrency=20, STEP.rate=50/s or STEP.timeout=5s";
+  constexpr const char* forms = "write STEP.concurrency=20, STEP.rate=50/s, STEP.total-rate=50/s or STEP.timeout=5s";
   const auto entry = without_blanks(text);
   const auto dot = entry.find('.');
   const auto equals = entry.find('=');
@@ -40,12 +40,13 @@ void read_step_limit(const std::string& text, StepLimits& limits) {
   if (name == "concurrency") {
     limit.concurrency = limit_count(value, 2048);
     require(limit.concurrency > 0, "concurrency is a whole number from 1 to 2048");
-  } else if (name == "rate") {
+  } else if (name == "rate" || name == "total-rate") {
     const std::map<std::string, double> seconds{{"/s", 1}, {"/m", 60}, {"/min", 60}, {"/h", 3600}};
     const auto slash = std::min(value.find('/'), value.size());
     const auto unit = seconds.find(value.substr(slash));
-    limit.rate = unit == seconds.end() ? 0 : limit_count(value.substr(0, slash), 1'000'000) / unit->second;
-    require(limit.rate > 0, "a rate is a whole number from 1 to 1000000 with a unit, such as 50/s, 600/m or 100/h");
+    auto& rate = name == "rate" ? limit.rate : limit.total_rate;
+    rate = unit == seconds.end() ? 0 : limit_count(value.substr(0, slash), 1'000'000) / unit->second;
+    require(rate > 0, "a rate is a whole number from 1 to 1000000 with a unit, such as 50/s, 600/m or 100/h");
   } else {
     require(name == "timeout", forms);
     limit.timeout = duration_from(value).value_or(std::chrono::milliseconds(0));

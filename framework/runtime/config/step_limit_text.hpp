@@ -6,7 +6,8 @@
 
 namespace quadrille::runtime {
 
-/// Reads `STEP.concurrency=20`, `STEP.rate=50/s` or `STEP.timeout=5s`. Throws std::invalid_argument with the fix.
+/// Reads `STEP.concurrency=20`, `STEP.rate=50/s`, `STEP.total-rate=50/s` or `STEP.timeout=5s`. Throws
+/// std::invalid_argument with the fix.
 void read_step_limit(const std::string& text, StepLimits& limits);
 
 }  // namespace quadrille::runtime

@@ -13,15 +13,21 @@ namespace quadrille::runtime {
 namespace {
 
 /// The calls with this key that an operator can settle. An earlier release gave several calls one key.
-std::vector<CallRecord> unsettled_calls(Transaction& transaction, const std::string& key) {
+std::vector<CallRecord> unsettled_calls(Transaction& transaction, const std::string& participant,
+                                        const std::string& key) {
   std::vector<CallRecord> calls;
   if (key.find(':') == std::string::npos) calls = transaction.calls().of_saga(transaction.calls().saga_of(key), "", "");
   // The saga id of another producer may contain colons.
   for (auto colon = key.find(':'); colon != std::string::npos && calls.empty(); colon = key.find(':', colon + 1))
     calls = transaction.calls().of_saga(key.substr(0, colon), "", "");
+  const auto has_stopped_a_step = [&](const CallRecord& call) {
+    return call.stands() &&
+           !transaction.pending().list(participant, {.saga_id = call.saga_id, .reason = key, .stuck = true}, 1).empty();
+  };
   std::erase_if(calls, [&](const CallRecord& call) {
     return call.key() != key || call.handed_over || (call.is_dismissed() && !call.has_caught_error()) ||
-           !(call.is_pending() || call.is_abandoned() || call.is_unknown() || call.is_confirmed());
+           !(call.is_pending() || call.is_abandoned() || call.is_unknown() || call.is_confirmed() ||
+             has_stopped_a_step(call));
   });
   return calls;
 }
@@ -138,10 +144,10 @@ bool Acts::change_call(const std::string& key, const std::string& act, const std
   if (!is_text(key) || key.size() > max_key_bytes) return false;
   const auto now = clock_.now();
   const auto transaction = store_.begin();
-  auto calls = unsettled_calls(*transaction, key);
+  auto calls = unsettled_calls(*transaction, speaker_.participant, key);
   if (calls.empty()) return false;
   lock_key_of(*transaction, calls.front());
-  calls = unsettled_calls(*transaction, key);  // now under the lock
+  calls = unsettled_calls(*transaction, speaker_.participant, key);  // now under the lock
   if (calls.empty()) return false;
 
   auto& call = calls.back();

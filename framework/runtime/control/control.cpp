@@ -90,7 +90,7 @@ Control::Control(const Part& part, Store& store, OutboxSource& source, Broker& b
       instance_(std::move(instance)),
       started_at_(clock.now()),
       desk_({part.name(), part.fingerprint()}, store, clock, part.orchestrates()),
-      database_(part.name(), store, source) {
+      database_(part.name(), store, source, part.outages(), clock) {
   serve(control_subject(part.name()), part.name(), Asked::participant);
   serve(instances_subject, "", Asked::instances);
   serve(act_subject(part.name()), part.name(), Asked::to_act);

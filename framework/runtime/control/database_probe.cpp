@@ -18,8 +18,9 @@ constexpr std::uint64_t most_counted = 100'000;
 
 }  // namespace
 
-DatabaseProbe::DatabaseProbe(std::string participant, Store& store, OutboxSource& source)
-    : participant_(std::move(participant)), store_(store), source_(source) {
+DatabaseProbe::DatabaseProbe(std::string participant, Store& store, OutboxSource& source, const Outages& outages,
+                             const Clock& clock)
+    : participant_(std::move(participant)), store_(store), source_(source), outages_(outages), clock_(clock) {
   task_.start(
       [this] {
         run();
@@ -68,6 +69,12 @@ DatabaseProbe::Result DatabaseProbe::measure() const {
     if (deadlines.oldest) *found.mutable_deadline_oldest() = to_timestamp(*deadlines.oldest);
     constexpr std::size_t most_calls = 1000;
     found.set_calls_abandoned(std::ranges::count_if(transaction->calls().unknown({}, most_calls), &CallRecord::is_abandoned));
+    for (const auto& [name, provider] : away_providers(*transaction, participant_, outages_, clock_.now())) {
+      auto& away = *found.add_away();
+      away.set_name(to_text(name));
+      *away.mutable_since() = to_timestamp(provider.since);
+      away.set_waiting(provider.waiting);
+    }
     return {"ok", found};
   } catch (const std::exception& error) {
     return {to_text(without_password(error.what())), {}};

@@ -4,6 +4,7 @@
 #include "ports/outbox_source.hpp"
 #include "ports/store.hpp"
 #include "quadrille/control/v1/control.pb.h"
+#include "runtime/calls/outages.hpp"
 
 #include <chrono>
 #include <condition_variable>
@@ -18,7 +19,7 @@ namespace quadrille::runtime {
 /// the database is slow, and that it is. Everything it is given outlives it. Thread-safe.
 class DatabaseProbe {
  public:
-  DatabaseProbe(std::string participant, Store& store, OutboxSource& source);
+  DatabaseProbe(std::string participant, Store& store, OutboxSource& source, const Outages& outages, const Clock& clock);
 
   struct Result {
     std::string state;  ///< "ok", or why there is nothing
@@ -34,6 +35,8 @@ class DatabaseProbe {
   const std::string participant_;
   Store& store_;
   OutboxSource& source_;
+  const Outages& outages_;
+  const Clock& clock_;
   std::mutex mutex_;
   std::condition_variable_any bell_;
   std::uint64_t begun_ = 0;  ///< looks are counted

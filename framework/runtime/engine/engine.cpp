@@ -71,6 +71,17 @@ std::vector<JobPtr> Engine::withdraw_held_up(const std::function<bool(const Job&
   return scheduler_.remove_held_up(context_.clock.steady() - std::chrono::seconds(1), matches);
 }
 
+void Engine::share_rates(double of_partitions) {
+  for (const auto& [name, limit] : settings_.step_limits) {
+    if (limit.total_rate == 0) continue;
+    const auto start = context_.part.step(name).declared->start;
+    const bool runs_anywhere = start == contract::Start::command || start == contract::Start::timer;
+    const auto instances = static_cast<double>(std::max<std::size_t>(context_.leases.instances(), 1));
+    const std::scoped_lock lock(mutex_);
+    profiles_.share_rate(name, runs_anywhere ? 1 / instances : of_partitions);
+  }
+}
+
 void Engine::drain(const std::string& only_key) {
   for (bool goes_on = settings_.drive == Drive::steps; goes_on;) goes_on = run_batch(only_key);
 }

@@ -50,6 +50,9 @@ class Engine {
   [[nodiscard]] bool await_room(const JobSource& source, std::chrono::milliseconds timeout);
   /// Hands back matching jobs that have waited a second for a limit or for their key, and have not begun.
   [[nodiscard]] std::vector<JobPtr> withdraw_held_up(const std::function<bool(const Job&)>& matches);
+  /// Divides each total rate among the instances: for a step that a message starts by their share of the partitions,
+  /// and for any other step evenly.
+  void share_rates(double of_partitions);
   /// With Drive::steps: runs everything that can run now, or only that of one key. Otherwise does nothing.
   void drain(const std::string& only_key = {});
   /// When drain() next has something to do.

@@ -2,6 +2,7 @@
 
 #include "runtime/common/places.hpp"
 #include "runtime/common/step_limits.hpp"
+#include "runtime/engine/backlog_mark.hpp"
 #include "runtime/engine/batch_resources.hpp"
 #include "runtime/engine/key_guard.hpp"
 #include "runtime/fencing/lease_keeper.hpp"
@@ -28,6 +29,7 @@ struct StepEnvironment {
   KnownStatements slow_statements;
   KnownStatements rejected_statements;
   KnownQueries queries;
+  BacklogMark backlog;
   Orphans orphans;
   KnownBalances balances;
   std::recursive_mutex service_mutex;

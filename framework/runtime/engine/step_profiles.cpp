@@ -19,6 +19,7 @@ void add_locks(const EarlyLocks& from, EarlyLocks& to) {
 StepProfiles::Profile& StepProfiles::of(const std::string& step) {
   const auto [place, added] = profiles_.try_emplace(step);
   if (added && limits_.contains(step)) place->second.limit = limits_.at(step);
+  if (added && place->second.limit.rate == 0) place->second.limit.rate = place->second.limit.total_rate;
   if (added) place->second.has_limit = limits_.contains(step) || limits_.contains(all_steps);
   return place->second;
 }
@@ -64,6 +65,11 @@ void StepProfiles::note_early_locks(const Job& job) {
     add_locks(job.state.early_locks, profile.early_locks);
     profile.runs_with_early_locks = std::max(tuning_.runs_with_early_locks, 1U);
   }
+}
+
+void StepProfiles::share_rate(const std::string& step, double share) {
+  const auto& given = limits_.at(step);
+  of(step).limit.rate = std::min(given.total_rate * share, given.rate > 0 ? given.rate : given.total_rate);
 }
 
 bool StepProfiles::reserve(const Job& job, Instant now) {

@@ -28,6 +28,8 @@ class StepProfiles {
   }
   /// The job competes for rows that it reads and then writes, so the next runs of its steps lock them at once.
   void note_early_locks(const Job& job);
+  /// This instance gets that share of the step's total rate.
+  void share_rate(const std::string& step, double share);
   /// Takes a place within the limits of the job's steps, if there is one.
   [[nodiscard]] bool reserve(const Job& job, Instant now);
   /// `has_run`: false returns the job's share of a rate too.

@@ -57,6 +57,12 @@ std::optional<Failure> StepRun::decide() {
   } catch (...) {
     auto failure = current_failure(has_decided ? job->step_name() : unit_.running_step());
     failure.reason = unit_.shown(std::move(failure.reason));
+    if (const auto& outage = unit_.journal().outage) {
+      failure.kind = Failure::Kind::waiting;
+      failure.reason.insert(0, std::string(waits_for_provider) + outage->provider + ": ");
+      failure.reason_class = ReasonClass::overload;
+      failure.delay = std::max(failure.delay, outage->delay);
+    }
     try {
       session.catch_up("direct");  // the failure counts only if the results that led to it were right
     } catch (...) {

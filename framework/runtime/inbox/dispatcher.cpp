@@ -39,11 +39,16 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
       broker_(broker),
       beginning_(part_, engine.context().store, broker, log_, layout.partitions),
       waiting_room_(engine, beginning_, retry),
+      catch_up_(broker, clock_, engine.environment().backlog),
       receiver_(broker.receiver()) {
   for (auto& consumer : contract::external_consumers(part_.model(), part_.declared()))
     importers_.emplace_back(engine, broker, retry, std::move(consumer));
   static_cast<void>(guarded(failures_, [this] { follow_versions(); }));  // before this instance records anything
   if (engine.settings().drive == Drive::steps) return;
+  if (!part_.declared().hears.empty()) {
+    engine.environment().backlog.handled_until = TimePoint{};
+    engine.environment().backlog.returned_at = clock_.now();
+  }
   waiting_room_.polled().start([this, failures = 0U]() mutable {
     bool found = false;
     const auto pause = guarded(failures, [&] {
@@ -58,6 +63,10 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
       threads_.emplace_back(
           [this, &importer](const std::stop_token& stopping) { repeat(stopping, [&] { run_importer(importer); }); });
     threads_.emplace_back([this](const std::stop_token& stopping) { repeat(stopping, [this] { receive(); }); });
+    catching_up_.start([this, failures = 0U]() mutable {
+      const auto pause = guarded(failures, [this] { catch_up_.step(all_consumers()); });
+      return pause ? std::max(*pause, poll_) : pause;
+    });
   } catch (...) {
     waiting_room_.polled().stop();
     throw;
@@ -134,6 +143,7 @@ void Dispatcher::receive() {
     return true;
   });
   if (deliveries.empty()) return;
+  if (engine_.settings().drive == Drive::threads) catch_up_.note_delivery(deliveries.front());
   look_for_newer(deliveries);
   show_pending(deliveries);
   submit(std::move(deliveries));
@@ -146,6 +156,8 @@ void Dispatcher::follow_versions() {
   if (clock_.steady() >= next_note_) {
     const auto transaction = engine_.context().store.begin();
     transaction->deployments().note_version(part_.name(), part_.fingerprint(), abilities());
+    if (!engine_.handler().knows_older())
+      engine_.handler().know_older(transaction->deployments().older_types(part_.name(), part_.fingerprint()));
     transaction->commit();
     next_note_ = clock_.steady() + now_and_then;
   }
@@ -170,6 +182,14 @@ void Dispatcher::look_for_newer(const std::vector<Delivery>& deliveries) try {
   throw;
 }
 
+std::vector<std::string> Dispatcher::all_consumers() const {
+  std::vector<std::string> consumers;
+  for (const auto& context : part_.declared().hears)
+    for (std::uint32_t lane = 0; lane < next_layout_.load().partitions; ++lane)
+      consumers.push_back(consumer_name(part_.name(), context, lane));
+  return consumers;
+}
+
 void Dispatcher::follow_leases() {
   std::vector<Lease> lanes;
   for (std::uint32_t lane = 0; lane < layout_.partitions; ++lane)
@@ -178,6 +198,7 @@ void Dispatcher::follow_leases() {
       lanes, lanes_, [](const Lease& a, const Lease& b) { return a.name == b.name && a.epoch == b.epoch; });
   // With a single partition, a newer version has none, and must still get the messages that are kept for it.
   standby_ = layout_ == initial_layout ? !engine_.context().leases.current() : lanes.empty();
+  engine_.share_rates(static_cast<double>(std::max<std::size_t>(lanes.size(), 1)) / layout_.partitions);
   if (same) return;
   lanes_ = std::move(lanes);
   std::vector<std::string> consumers;

@@ -4,6 +4,7 @@
 #include "ports/broker.hpp"
 #include "runtime/engine/engine.hpp"
 #include "runtime/inbox/beginning.hpp"
+#include "runtime/inbox/catch_up.hpp"
 #include "runtime/inbox/importer.hpp"
 #include "runtime/inbox/waiting_room.hpp"
 
@@ -28,6 +29,7 @@ class Dispatcher final : public JobSource {
   /// Submits nothing more. It also stops listening, or the broker would send it the jobs that the engine cancels.
   void stop() {
     threads_.clear();
+    catching_up_.stop();
     waiting_room_.polled().stop();
     receiver_->listen({});
   }
@@ -52,6 +54,7 @@ class Dispatcher final : public JobSource {
   void follow_versions();
   /// Learns at once of a version that has started, before an event that it needs is passed over.
   void look_for_newer(const std::vector<Delivery>& deliveries);
+  [[nodiscard]] std::vector<std::string> all_consumers() const;
   /// Listens to the lanes whose leases are held now.
   void follow_leases();
   /// Shows how many messages wait at the broker.
@@ -80,6 +83,7 @@ class Dispatcher final : public JobSource {
   const Broker& broker_;
   Beginning beginning_;
   WaitingRoom waiting_room_;
+  CatchUp catch_up_;
   std::unique_ptr<Receiver> receiver_;
   std::list<Importer> importers_;
   std::vector<Lease> lanes_;
@@ -94,6 +98,7 @@ class Dispatcher final : public JobSource {
   std::set<std::string> contracts_seen_;  ///< of the events received
   std::uint32_t failures_ = 0;
   std::vector<std::jthread> threads_;
+  Recurring catching_up_;
 };
 
 }  // namespace quadrille::runtime

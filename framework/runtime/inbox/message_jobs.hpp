@@ -25,6 +25,10 @@ class MessageJob : public Job {
     if (!content_.event) return {};
     return {.id = event().id, .traceparent = event().traceparent, .subject = event().subject};
   }
+  void prepare_calls(TimePoint now) override {
+    Job::prepare_calls(now);
+    if (content_.event) state.calls.catch_up_wait = engine_.environment().backlog.call_wait(event().recorded_at, now);
+  }
   /// Its only aggregate is not the key of its stream, so other messages of the stream may not need it.
   [[nodiscard]] virtual bool may_wait_aside() const {
     return content_.event && content_.event->stream.key != sole_key_ && !sole_key_.empty() && about.command_key.empty();

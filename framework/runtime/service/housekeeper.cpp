@@ -78,6 +78,7 @@ void Housekeeper::sample() {
     metrics.set(telemetry::Gauge::stuck_messages, static_cast<double>(count), {name_of(reason)});
   metrics.set(telemetry::Gauge::calls_unknown,
               static_cast<double>(unknown_calls(*transaction, context_.clock.now(), most_holds).size()));
+  sample_providers(*transaction, waiting.at("retry") > 0);
   const auto expired = transaction->quantities().expired(context_.clock.now(), most_holds);
   metrics.set(telemetry::Gauge::holds_expired, static_cast<double>(expired.size()));
   for (const auto& hold : expired)
@@ -86,6 +87,27 @@ void Housekeeper::sample() {
                             " is still held, although the hold has expired or its saga has ended",
                         {.saga = hold.holder});
   if (!expired.empty()) reported_until_ = expired.back().expires_at;
+}
+
+void Housekeeper::sample_providers(Transaction& transaction, bool may_have_waits) {
+  const auto now = context_.clock.now();
+  const auto& outages = context_.part.outages();
+  if (!may_have_waits && away_.empty() && outages.away(now).empty()) return;
+  const auto before = std::exchange(away_, away_providers(transaction, context_.part.name(), outages, now));
+  const auto show = [&](const std::string& name, const AwayProvider& provider) {
+    const auto& metrics = context_.instruments.metrics;
+    metrics.set(telemetry::Gauge::provider_away, std::chrono::duration<double>(now - provider.since).count(), {name});
+    metrics.set(telemetry::Gauge::provider_waiting, static_cast<double>(provider.waiting), {name});
+  };
+  for (const auto& [name, provider] : away_) {
+    show(name, provider);
+    if (!before.contains(name)) context_.log.warn("provider " + name + " fails every request, so its calls wait");
+  }
+  for (const auto& [name, provider] : before) {
+    if (away_.contains(name)) continue;
+    show(name, {.since = now});
+    context_.log.info("no call waits for provider " + name + " any more");
+  }
 }
 
 }  // namespace quadrille::runtime

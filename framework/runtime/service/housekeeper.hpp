@@ -23,6 +23,7 @@ class Housekeeper {
   /// A chore that fails keeps no other from running.
   bool run_if_due(SteadyTime& next, std::chrono::milliseconds interval, const std::function<void()>& chore);
   void sample();
+  void sample_providers(Transaction& transaction, bool may_have_waits);
 
   const Engine::Context& context_;
   OutboxSource& source_;
@@ -31,6 +32,7 @@ class Housekeeper {
   std::optional<SupersededMessages> superseded_;  ///< empty in the test kit, where a parked message is a finding
   bool has_blocked_messages_ = false;
   bool has_stuck_messages_ = false;
+  std::map<std::string, AwayProvider> away_;
   TimePoint reported_until_{};  ///< holds that expired until then have been logged
   SteadyTime next_sample_;
   SteadyTime next_report_;

@@ -43,7 +43,12 @@ void EffectStep::run_call(detail::OutsideCall& call) const {
   if (call.request) effect.add_argument(std::string(*call.request));
   bool answered = true;
   perform(effect, [&] {
-    runtime_of(inner_).run_call(call);
+    try {
+      runtime_of(inner_).run_call(call);
+    } catch (...) {
+      effect.set_answer(call.answer.value_or(""));
+      throw;
+    }
     answered = call.answer.has_value();
     if (answered) effect.set_answer(std::move(*call.answer));
     store_rows(std::move(call.rows), effect);

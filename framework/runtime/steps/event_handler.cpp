@@ -56,6 +56,11 @@ void EventHandler::handle(const Event& event, UnitOfWork& unit, std::uint32_t at
       throw NeedsOtherVersion("step " + call.step + ", which this program does not have, has the open call " +
                               call.key());
   if (!may_start_something(event)) return;
+  if (is_replaced(event.type))
+    throw Error(Disposition::park,
+                "an older version of " + part_.name() + " had a step for the retired event " + event.type +
+                    "; give this version an upcaster for it, or discard the message",
+                ReasonClass::contract);
   for (auto& message : part_.read(event.type, event.payload))
     for (const auto* step : part_.started_by(std::string(message->GetTypeName())))
       run(*step, *message, event, attempt, unit);
@@ -110,7 +115,15 @@ bool EventHandler::compensates(const Event& event) const {
 }
 
 bool EventHandler::may_start_something(const Event& event) const {
-  return part_.upcasts(event.type) || !part_.started_by(event.type).empty();
+  return part_.upcasts(event.type) || !part_.started_by(event.type).empty() || is_replaced(event.type);
+}
+
+void EventHandler::know_older(const std::set<std::string>& abilities) {
+  // A version that only drops subscriptions means to skip their events.
+  const bool has_new = std::ranges::any_of(heard_types_, [&](const auto& type) { return !abilities.contains(type); });
+  for (const auto& type : abilities)
+    if (has_new && part_.is_deprecated(type) && std::ranges::count(heard_types_, type) == 0) replaced_types_.insert(type);
+  knows_older_ = true;
 }
 
 }  // namespace quadrille::runtime

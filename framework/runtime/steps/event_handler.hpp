@@ -5,6 +5,7 @@
 #include "runtime/steps/unit_of_work.hpp"
 #include "telemetry/log.hpp"
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -44,6 +45,9 @@ class EventHandler {
     const std::scoped_lock lock(mutex_);
     newer_ = abilities.empty() ? nullptr : std::make_shared<const std::set<std::string>>(std::move(abilities));
   }
+  /// What older versions of the participant could do. Call it once.
+  void know_older(const std::set<std::string>& abilities);
+  [[nodiscard]] bool knows_older() const { return knows_older_; }
   /// Null if there is no newer version.
   [[nodiscard]] std::shared_ptr<const std::set<std::string>> newer() const {
     const std::scoped_lock lock(mutex_);
@@ -57,12 +61,15 @@ class EventHandler {
   [[nodiscard]] bool may_start_something(const Event& event) const;
 
  private:
+  [[nodiscard]] bool is_replaced(const std::string& type) const { return knows_older_ && replaced_types_.contains(type); }
   void run(const PlannedStep& step, const google::protobuf::Message& message, const Event& event, std::uint32_t attempt,
            UnitOfWork& unit) const;
 
   const Part& part_;
   const telemetry::Log& log_;
   const std::vector<std::string> heard_types_;
+  std::set<std::string> replaced_types_;  ///< an older version had a step for them, and this one lacks their upcaster
+  std::atomic<bool> knows_older_ = false;  ///< so replaced_types_ no longer changes
   mutable std::mutex mutex_;
   std::shared_ptr<const std::set<std::string>> newer_;
 };

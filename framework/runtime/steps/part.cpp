@@ -115,6 +115,7 @@ void Part::plan(const std::map<std::string, std::chrono::milliseconds>& timeouts
     planned->fan_out = step.fan_out();
     planned->correlation = contract::correlation_field(model_, step);
     planned->outside_sagas = contract::is_outside_sagas(model_, step);
+    for (const auto& event : step.emits()) emitted_.insert(event);
     for (const auto& event : step.emits())
       for (const auto& timer : declared().steps)
         if (contract::ends_wait(model_, timer, step, event_type(event))) planned->ends_waits.emplace(event, timer.name);
@@ -154,6 +155,11 @@ bool Part::knows(const std::string& event_type) const {
   if (upcasters_.knows(event_type)) return true;
   const auto* type = linked(event_type);
   return type != nullptr && contract::is_event(*type);
+}
+
+bool Part::is_deprecated(const std::string& event_type) const {
+  const auto* type = linked(event_type);
+  return type != nullptr && type->options().deprecated();
 }
 
 void Part::check_origin(const Event& event) const {

@@ -5,6 +5,7 @@
 #include "core/stream_name.hpp"
 #include "history/rules.hpp"
 #include "quadrille/participant.hpp"
+#include "runtime/calls/outages.hpp"
 #include "telemetry/log.hpp"
 
 #include <google/protobuf/message.h>
@@ -74,6 +75,8 @@ class Part {
   [[nodiscard]] bool steps_obey_rules() const { return steps_obey_rules_; }
   /// Receives the lines of Step::log(). Null in a test or a replay.
   [[nodiscard]] const telemetry::Log* step_log() const { return step_log_; }
+  /// What this instance has learnt about its providers.
+  [[nodiscard]] Outages& outages() const { return *outages_; }
   [[nodiscard]] bool orchestrates() const { return declared().orchestration.has_value(); }
 
   /// The steps an event starts; none where the participant only lets it pass.
@@ -83,6 +86,9 @@ class Part {
   /// Whether the type is one of the contexts' that this program was built with, or one that it upcasts.
   [[nodiscard]] bool knows(const std::string& event_type) const;
   [[nodiscard]] bool upcasts(const std::string& event_type) const { return upcasters_.knows(event_type); }
+  /// Whether a step of this version can record the type.
+  [[nodiscard]] bool emits(const std::string& event_type) const { return emitted_.contains(event_type); }
+  [[nodiscard]] bool is_deprecated(const std::string& event_type) const;
   /// Throws Error(park) where the event came by a subject that is another's: contract::wrong_origin().
   void check_origin(const Event& event) const;
   /// By rpc name; throws Error(stop) when there is none.
@@ -125,6 +131,8 @@ class Part {
   bool steps_obey_rules_ = false;
   std::vector<std::unique_ptr<PlannedStep>> steps_;
   std::map<std::string, std::vector<const PlannedStep*>> started_by_;
+  std::set<std::string> emitted_;
+  std::unique_ptr<Outages> outages_ = std::make_unique<Outages>();
   Upcasters upcasters_;
   std::vector<std::string> command_categories_;
 };

@@ -18,6 +18,13 @@ std::optional<history::Fact> to_fact(const Part& part, const Event& event, const
   return fact;
 }
 
+/// A failure leaves nothing to undo, so it does not matter whether it is read.
+bool is_unread(const Part& part, const std::string& type) {
+  if (part.emits(type) || part.upcasts(type)) return false;
+  const auto* declared = part.model().find_event(type);
+  return declared == nullptr || !declared->failure;
+}
+
 }  // namespace
 
 std::vector<Event> events_of_saga(Transaction& transaction, const std::string& saga_id) {
@@ -49,7 +56,10 @@ SagaFacts::Facts stored_facts(const Part& part, StepDatabase& database, const st
 void SagaFacts::add(const Part& part, const Event& event, const google::protobuf::Message& message) {
   largest_event_ = std::max(largest_event_, event.payload.size());
   auto fact = to_fact(part, event, message);
-  if (!fact) return;
+  if (!fact) {
+    if (is_unread(part, event.type)) sagas_[event.saga_id].retired_event = event.type;
+    return;
+  }
   bytes_ += sizeof(history::Fact) + fact->payload.size();
   types_.insert(fact->type);
   sagas_[event.saga_id].facts.push_back(std::move(*fact));
@@ -76,6 +86,7 @@ const SagaFacts::Facts& SagaFacts::of_saga(const Part& part, StepDatabase& datab
   auto& saga = sagas_[saga_id];
   if (missing_until_ == 0 || saga.is_complete) return saga.facts;
   auto older = stored_facts(part, database, saga_id, [&](const Event& event) {
+    if (event.stream.key == key && is_unread(part, event.type)) saga.retired_event = event.type;
     return event.stream.key == key && event.version <= missing_until_;
   });
   std::ranges::stable_sort(older, {}, &history::Fact::version);

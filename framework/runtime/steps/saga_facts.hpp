@@ -23,6 +23,11 @@ class SagaFacts {
 
   [[nodiscard]] const Facts& of_saga(const Part& part, StepDatabase& database, const std::string& key,
                                      const std::string& saga_id);
+  /// After of_saga(): the type of an event of the saga that no step emits any more and no upcaster converts, if any.
+  [[nodiscard]] std::string retired_event(const std::string& saga_id) const {
+    const auto saga = sagas_.find(saga_id);
+    return saga == sagas_.end() ? "" : saga->second.retired_event;
+  }
   /// The facts of all sagas since the last one that started after an end, for a test that knows no saga ids.
   [[nodiscard]] Facts of_latest_story() const;
   /// The types among the facts of all sagas.
@@ -33,6 +38,7 @@ class SagaFacts {
   struct Saga {
     Facts facts;
     bool is_complete = false;
+    std::string retired_event;
   };
   std::map<std::string, Saga> sagas_;
   std::set<const contract::EventType*> types_;

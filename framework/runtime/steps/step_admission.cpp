@@ -1,5 +1,7 @@
 #include "runtime/steps/step_admission.hpp"
 
+#include "core/key.hpp"
+
 #include <algorithm>
 
 namespace quadrille::runtime {
@@ -127,6 +129,34 @@ std::vector<std::string> StepAdmission::events() {
                 ReasonClass::contract);
   for (const auto* fact : ruling_.to_undo) payloads.push_back(fact->payload);
   return payloads;
+}
+
+void StepAdmission::check_nothing_remains() const {
+  if (cause_.is_scenario) return;
+  const auto is_undone = [this](const contract::Step* step) {
+    return step != nullptr && step->compensated_by == step_.name;
+  };
+  const bool has_outcome = std::ranges::any_of(facts_, [&](const history::Fact& fact) {
+    return std::ranges::any_of(part_.declared().steps, [&](const contract::Step& step) {
+      return is_undone(&step) && std::ranges::count(step.emits(), fact.type->name) > 0;
+    });
+  });
+  if (const auto retired = known_.retired_event(cause_.saga_id); !has_outcome && !retired.empty())
+    throw Error(Disposition::park,
+                "compensation " + step_.name + " finds nothing to undo, but its saga has the retired event " + retired +
+                    "; give " + part_.name() + " an upcaster for that event",
+                ReasonClass::contract);
+  if (!part_.steps_obey_rules()) return;  // an older compensation gets the calls themselves
+  std::vector<CallRecord> calls;
+  database_.read([&](Transaction& transaction) {
+    calls = transaction.calls().of_saga(cause_.saga_id, "", index_key(cause_.key));
+  });
+  for (const auto& call : calls) {
+    const bool is_own_item = scope_.item_text().empty() || call.item == scope_.item_text();
+    if (call.stands() && is_own_item && is_undone(part_.declared().find_step(call.step)) &&
+        (call.is_abandoned() || (!call.is_pending() && !has_outcome)))
+      throw needs_operator(call, "stands without an event that " + step_.name + " could undo");
+  }
 }
 
 void StepAdmission::check_partial_undo() const {

@@ -19,6 +19,8 @@ class StepAdmission {
   [[nodiscard]] bool is_out_of_turn();
   /// The serialized events that a compensation undoes, or the one that a timer step without code copies.
   [[nodiscard]] std::vector<std::string> events();
+  /// Parks a compensation that has found nothing to undo, if a call of its step stands or an event was not read.
+  void check_nothing_remains() const;
   /// Parks a compensation that has run without the means to tell which of its steps were done.
   void check_partial_undo() const;
 

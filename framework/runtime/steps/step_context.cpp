@@ -55,7 +55,10 @@ bool StepContext::hold(std::string_view resource, std::int64_t amount) {
     holds = amount <= std::numeric_limits<std::int64_t>::max() - before && resize_hold(resource, before + amount);
     if (!holds) resize_hold(resource, before);
   }
-  if (holds) held_.emplace(resource, before);
+  if (holds)
+    held_.emplace(resource, before);
+  else
+    runner_.calls().unreversed().note_denial();
   return holds;
 }
 
@@ -136,6 +139,7 @@ std::int64_t StepContext::settle(std::string_view resource) {
 bool StepContext::add(std::string_view resource, std::int64_t delta) {
   const bool done = use_resource(Use::add, resource, delta) != 0;
   changes_.push_back({std::string(resource), delta, done});
+  if (!done) runner_.calls().unreversed().note_denial();
   return done;
 }
 
@@ -168,7 +172,14 @@ void StepContext::set_timer(std::string_view timer_step, std::optional<std::chro
 
 std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<const std::string> parameters) {
   uses_sql_ = true;
-  auto rows = database().sql(statement, parameters);
+  std::vector<Row> rows;
+  try {
+    rows = database().sql(statement, parameters);
+  } catch (const SqlError&) {
+    runner_.calls().unreversed().note_denial();
+    throw;
+  }
+  runner_.calls().unreversed().note_statement(statement);
   runner_.after_sql(statement, rows);
   if (statement == detail::undo_sql_statement) return rows;  // the store keeps the resources as they are
   if (const auto control = control_of(statement); control == SqlControl::begin || control == SqlControl::savepoint)

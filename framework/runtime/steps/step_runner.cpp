@@ -54,6 +54,7 @@ MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigge
   }
   if (!code.call) return admission_.is_out_of_turn() ? skip() : pass_on(entry, trigger);
   if (declared.kind == v1::COMPENSATION && verdict == StepAdmission::Verdict::nothing_to_undo) {
+    admission_.check_nothing_remains();
     if (code.early_run) code.early_run();
     return nothing_undone(declared, entry, trigger);
   }
@@ -147,7 +148,12 @@ void StepRunner::send(detail::OutsideCall& call) {
   calls_.prepare(call.answer_type);
   if (call.is_read) run_.database.defer_nothing();
   if (older_ && !call.is_read) older_->before_sending();
-  call.answer = call.is_read ? call.function("") : calls_.call(call.request.value_or(""), call.function);
+  const auto function = [&](std::string key) {
+    std::string answer;
+    calls_.reach_provider(std::string(call.provider), [&] { answer = call.function(std::move(key)); });
+    return answer;
+  };
+  call.answer = call.is_read ? function("") : calls_.call(call.request.value_or(""), function, call.terms);
 }
 
 OlderRun& StepRunner::older_run() {
@@ -176,7 +182,9 @@ std::string StepRunner::review(std::span<Message* const> events) {
   std::vector<const contract::EventType*> types;
   types.reserve(events.size());
   for (const auto* event : events) types.push_back(&run_.part.event_type(std::string(event->GetTypeName())));
-  calls_.step_emits(types);
+  for (const auto& key : calls_.step_emits(types))
+    log(detail::LogLevel::warn, "the step refuses after its call " + key +
+                                    ", which nothing reverses; `quadrille calls list` shows it until it is dismissed");
   return older_ || (admission_.is_forbidden() && !events.empty()) ? older_run().review(events) : "";
 }
 

@@ -42,6 +42,7 @@ class StepRunner final : public detail::Runner {
 
   void before_call() override;
   [[nodiscard]] bool runs_command() const override { return run_.step.start == contract::Start::command; }
+  void note_no_reversal() override { calls_.unreversed() = {}; }
   void log(detail::LogLevel level, std::string_view text) const override;
   void after_sql(std::string_view statement, std::span<const SqlRow> rows) {
     if (older_) older_->after_sql(statement, rows);

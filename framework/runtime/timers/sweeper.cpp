@@ -69,7 +69,9 @@ std::size_t Sweeper::sweep() {
     limit += count;
   }
   if (steps.empty()) return 0;
-  const auto due_by = polled_.due_by(clock_.now(), engine_.handler().newer() != nullptr);
+  // A message that was in the broker before a timer fell due goes first.
+  const auto due_by = std::min(polled_.due_by(clock_.now(), engine_.handler().newer() != nullptr),
+                               engine_.environment().backlog.handled_until.load());
   std::vector<Deadline> due;
   // A step with a heap of older timers fills the answer, so the others are asked for again without it.
   while (!steps.empty()) {

@@ -57,7 +57,7 @@ endfunction()
 file(GLOB second CONFIGURE_DEPENDS changes/2*.diff)
 file(GLOB third CONFIGURE_DEPENDS changes/3*.diff)
 purchase_variant(2 ${second})
-purchase_variant(3 ${second} ${third})
+purchase_variant(3 ${second} ${third} ${CMAKE_CURRENT_SOURCE_DIR}/changes/forget_upcasters.diff)
 purchase_variant(json ${PROJECT_SOURCE_DIR}/tests/system/interop/json_subjects.diff)
 
 add_test(NAME ChangeGuide.EachProcedureKeepsSagasInFlight COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/changes/run ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

@@ -116,7 +116,8 @@ TEST_F(ControlTest, EveryInstanceSaysHowItIs) {
 }
 
 TEST_F(ControlTest, ASlowDatabaseIsSaidInTime) {
-  runtime::DatabaseProbe probe("payment", store_, source_);
+  const runtime::Outages outages;
+  runtime::DatabaseProbe probe("payment", store_, source_, outages, system_clock());
   EXPECT_EQ(probe.look(std::chrono::seconds(10)).state, "ok");
   {
     const auto transaction = store_.begin();  // the store in memory has one at a time

@@ -121,6 +121,10 @@ std::vector<std::string> problems(const std::vector<Health>& all, const Limits& 
       add("has " + std::to_string(health.stuck) + " stuck: quadrille parked list --participant " + health.participant);
     if (const auto calls = health.database.calls_abandoned(); calls > 0)
       add("has " + std::to_string(calls) + " outside call(s) that no step will record: quadrille calls list");
+    for (const auto& away : health.database.away())
+      add("has waited for provider " + away.name() + " for " +
+          terminal::age_text(std::chrono::seconds(seconds_since(away.since(), now))) + ", with " +
+          std::to_string(away.waiting()) + " message(s). Check the provider, its URL and its token");
     if (health.pending > limits.lag)
       add("is " + std::to_string(health.pending) + " messages behind, more than --max-lag " +
           std::to_string(limits.lag));

@@ -64,6 +64,9 @@ nlohmann::ordered_json health_json(const Health& health, TimePoint now) {
     if (database.has_outbox_oldest()) shown["outbox_oldest_age_seconds"] = seconds_since(database.outbox_oldest(), now);
     if (database.has_slot_lag_bytes()) shown["slot_lag_bytes"] = database.slot_lag_bytes();
     shown["deadlines_open"] = database.deadlines_open();
+    for (const auto& away : database.away())
+      shown["providers_away"].push_back(
+          {{"provider", away.name()}, {"seconds", seconds_since(away.since(), now)}, {"waiting", away.waiting()}});
   }
   shown["lag"] = health.pending;
   shown["unacknowledged"] = health.unacknowledged;

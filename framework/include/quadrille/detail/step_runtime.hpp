@@ -90,8 +90,20 @@ class Runner {
   /// Precedes Step::call(), also in a replay.
   virtual void before_call() = 0;
   [[nodiscard]] virtual bool runs_command() const = 0;
+  virtual void note_no_reversal() = 0;
   virtual void log(LogLevel level, std::string_view text) const = 0;
   [[nodiscard]] virtual compat::OlderFunctions& older() = 0;
+};
+
+/// What an answer says about the effect of its call.
+enum class CallEffect : std::uint8_t { unclear, applied, nothing_to_reverse };
+
+/// How the journal treats the result of a call.
+struct CallTerms {
+  /// The call is never sent twice. This is its answer if its result is unknown.
+  std::optional<std::string_view> answer_if_lost{};
+  bool keeps_any_size = false;                                     ///< the caller limits the size of the answer
+  std::function<CallEffect(std::string_view answer)> effect_of{};  ///< may be empty
 };
 
 /// A request to another system, on its way through recording, replay and the test kit.
@@ -100,6 +112,8 @@ struct OutsideCall {
   std::string_view effect = "outside";  ///< its name in a step record
   std::optional<std::string_view> request{};
   bool is_read = false;
+  std::string_view provider{};  ///< if set, a temporary failure may be an outage of that provider
+  CallTerms terms{};
   std::string answer_type{};
   Function function{};  ///< returns the encoded answer
   /// Set by an older function of Step, and runs instead of `function`. Gets null if a program implements the Step.
@@ -107,6 +121,7 @@ struct OutsideCall {
   /// Whether a replay can go on without an answer.
   std::function<bool()> is_optional = [] { return false; };
 
+  /// If the function throws, it may leave the provider's response here for the step record.
   std::optional<std::string> answer{};
   std::vector<std::vector<std::optional<std::string>>> rows{};  ///< the result of the effect `calls`
 };

@@ -1,0 +1,104 @@
+#include "runtime/calls/outages.hpp"
+
+#include "ports/store.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+namespace {
+
+constexpr std::size_t jobs_of_an_outage = 3;
+constexpr std::size_t max_failed_jobs = 10'000;
+/// Shorter runs of failures are common at a high rate of calls.
+constexpr std::chrono::seconds shortest_outage{2};
+/// With its jitter, the longest wait and the longest gap between probes add up to less than a minute.
+constexpr std::chrono::milliseconds longest_outage_wait{20'000};
+constexpr std::chrono::milliseconds longest_probe_gap{15'000};
+/// After an outage this many calls may start, and that number doubles each second.
+constexpr std::uint32_t calls_after_outage = 8;
+constexpr std::chrono::seconds ramp_length{12};
+
+std::chrono::milliseconds quarter_since(TimePoint since, TimePoint now, std::chrono::milliseconds longest) {
+  constexpr std::chrono::milliseconds shortest{400};
+  return std::clamp(std::chrono::floor<std::chrono::milliseconds>(now - since) / 4, shortest, longest);
+}
+
+/// From 75 to 125 percent, so that the waiting jobs do not return together.
+std::chrono::milliseconds spread_by_job(std::chrono::milliseconds delay, const std::string& job) {
+  return delay * static_cast<int>(750 + std::hash<std::string>()(job) % 501) / 1000;
+}
+
+}  // namespace
+
+Outages::Wait Outages::wait_for(const std::string& provider, State& state, const std::string& job, TimePoint now) {
+  state.waited_at = now;
+  return {provider, spread_by_job(quarter_since(state.since, now, longest_outage_wait), job)};
+}
+
+std::optional<Outages::Wait> Outages::admit(const std::string& provider, const std::string& job, TimePoint now) {
+  const std::scoped_lock lock(mutex_);
+  auto& state = providers_[provider];
+  if (state.is_closed) {
+    auto& next = state.next_probe.at(state.failed.count(job));
+    if (now < next) return wait_for(provider, state, job, now);
+    next = now + quarter_since(state.since, now, longest_probe_gap);
+    return std::nullopt;
+  }
+  const auto seconds = std::max(std::chrono::floor<std::chrono::seconds>(now - state.reopened_at), {});
+  if (seconds >= ramp_length) return std::nullopt;
+  if (state.admitted >= calls_after_outage << seconds.count())
+    return Wait{provider, spread_by_job(std::chrono::seconds(2), job)};
+  ++state.admitted;
+  return std::nullopt;
+}
+
+std::optional<Outages::Wait> Outages::note_failure(const std::string& provider, const std::string& job, TimePoint now) {
+  const std::scoped_lock lock(mutex_);
+  auto& state = providers_[provider];
+  if (now < state.answered_at) return std::nullopt;
+  if (state.failed.empty()) state.since = now;
+  const bool is_repeated = state.failed.contains(job);
+  if (state.failed.size() < max_failed_jobs) state.failed.insert(job);
+  const bool hits_several = state.failed.size() >= jobs_of_an_outage;
+  state.is_closed |= hits_several && now - state.since >= shortest_outage;
+  return is_repeated || hits_several ? std::optional(wait_for(provider, state, job, now)) : std::nullopt;
+}
+
+void Outages::note_answer(const std::string& provider, TimePoint now) {
+  const std::scoped_lock lock(mutex_);
+  auto& state = providers_[provider];
+  state.answered_at = std::max(state.answered_at, now);
+  state.failed.clear();
+  state.waited_at.reset();
+  if (!std::exchange(state.is_closed, false)) return;
+  state.reopened_at = now;
+  state.admitted = 0;
+}
+
+std::map<std::string, TimePoint> Outages::away(TimePoint now) const {
+  constexpr std::chrono::minutes lately{2};
+  const std::scoped_lock lock(mutex_);
+  std::map<std::string, TimePoint> found;
+  for (const auto& [name, state] : providers_)
+    if (const auto& waited_at = state.waited_at; waited_at && now < *waited_at + lately) found[name] = state.since;
+  return found;
+}
+
+std::map<std::string, AwayProvider> away_providers(Transaction& transaction, const std::string& participant,
+                                                   const Outages& own, TimePoint now) {
+  constexpr std::size_t max_counted = 10'000;
+  std::map<std::string, AwayProvider> found;
+  for (const auto& [name, since] : own.away(now)) found[name].since = since;
+  const PendingMessages::Filter filter{.reason = std::string(waits_for_provider),
+                                       .reason_class = ReasonClass::overload};
+  for (const auto& message : transaction.pending().list(participant, filter, max_counted)) {
+    if (!message.reason.starts_with(waits_for_provider)) continue;
+    const auto rest = message.reason.substr(waits_for_provider.size());
+    auto& provider = found.try_emplace(rest.substr(0, rest.find(": ")), AwayProvider{now}).first->second;
+    provider.since = std::min(provider.since, message.first_failed_at);
+    ++provider.waiting;
+  }
+  return found;
+}
+
+}  // namespace quadrille::runtime

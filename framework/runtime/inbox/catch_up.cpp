@@ -1,0 +1,64 @@
+#include "runtime/inbox/catch_up.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+namespace {
+
+/// A round ends this long after its last delivery, so that a slow step cannot hold up all timers. The broker has
+/// redelivered the messages of a dead instance by then.
+constexpr std::chrono::seconds catch_up_patience{45};
+constexpr std::chrono::seconds tolerated_lag{5};
+
+}  // namespace
+
+void CatchUp::note_delivery(const Delivery& delivery) {
+  const bool lags = delivery.pending > 0 && delivery.published_at != TimePoint{} &&
+                    delivery.published_at + tolerated_lag < clock_.now();
+  auto no_backlog = TimePoint::max();
+  if (lags) mark_.handled_until.compare_exchange_strong(no_backlog, delivery.published_at);
+}
+
+void CatchUp::step(const std::vector<std::string>& consumers) {
+  if (!consumers.empty() && !broker_.connected()) {
+    goals_.clear();
+    mark_.note_absence(clock_.now());
+    return;
+  }
+  if (mark_.handled_until.load() == TimePoint::max()) return;
+  const bool is_new = goals_.empty();
+  if (is_new) began_ = clock_.now();
+  const auto progress = broker_.progress(consumers);
+  if (is_new) {
+    for (const auto& name : consumers) goals_[name].end = UINT64_MAX;
+    moved_at_ = clock_.steady();
+  }
+  if (follow(progress)) moved_at_ = clock_.steady();
+  if (!goals_.empty() && clock_.steady() < moved_at_ + catch_up_patience) return;
+  const bool has_fallen_behind = goals_.empty() && clock_.now() > began_ + tolerated_lag &&
+                                 std::ranges::any_of(progress, [](const auto& one) { return one.pending > 0; });
+  goals_.clear();
+  mark_.returned_at = TimePoint::min();
+  mark_.handled_until = has_fallen_behind ? began_ : TimePoint::max();
+}
+
+bool CatchUp::follow(const std::vector<ConsumerProgress>& consumers) {
+  bool has_moved = false;
+  for (const auto& consumer : consumers) {
+    const auto found = goals_.find(consumer.name);
+    if (found == goals_.end()) continue;
+    auto& goal = found->second;
+    if (consumer.pending == 0)
+      goal.end = std::min(goal.end, consumer.delivered);
+    else if (goal.end == UINT64_MAX)
+      goal.end = broker_.last_sequence(consumer.name);
+    const auto delivered = std::min(consumer.delivered, goal.end);
+    has_moved |= std::exchange(goal.delivered, delivered) != delivered;
+    // Older servers do not move the floor past a message that was delivered twice.
+    if (consumer.ack_floor >= goal.end || (consumer.unacknowledged == 0 && consumer.delivered >= goal.end))
+      goals_.erase(found);
+  }
+  return has_moved;
+}
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,41 @@
+// A participant that was away, and a rate for all instances.
+#include "system/engine/ticket_system.hpp"
+
+namespace quadrille {
+namespace {
+
+class CatchingUp : public TicketSystem {
+ protected:
+  void stop_till() { system_->process("till").kill(); }
+  void await_published() {
+    ASSERT_TRUE(eventually([&] { return count("outbox", "desk") == 0; }));
+  }
+};
+
+TEST_F(CatchingUp, ATimerWaitsForTheMessagesThatWereInTheBroker) {
+  start({{"QUADRILLE_LEASE_TIME", "3s"}});
+  send("Open", "a");
+  stop_till();
+  order(30);
+  send("Withdraw", "a");
+  await_published();
+  fire_timers();
+  system_->start("till");
+  ASSERT_TRUE(eventually([&] { return count("events WHERE key = 'a'") == 3; }));
+  EXPECT_EQ(history("a"), "Opened Refunded Expired");
+}
+
+TEST_F(CatchingUp, ATotalRateIsDividedByThePartitions) {
+  partitions_ = 16;
+  start({{"QUADRILLE_STEP_LIMIT", "Charge.total-rate=4/s"}, {"QUADRILLE_LEASE_TIME", "3s"}});
+  system_->start("till", 1);
+  ASSERT_TRUE(eventually([&] { return metric("lanes_held") == 8 && metric("lanes_held", "", 1) == 8; }));
+  const auto began = sql("SELECT now()");
+  order(24);
+  ASSERT_TRUE(charged(24));
+  // A slow machine only makes it longer. With the whole rate in each instance it takes half as long.
+  EXPECT_GT(std::stod(sql("SELECT extract(epoch FROM now() - '" + began + "')")), 4.5);
+}
+
+}  // namespace
+}  // namespace quadrille
