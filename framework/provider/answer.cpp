@@ -1,4 +1,5 @@
 #include "core/json_member.hpp"
+#include "core/lower_case.hpp"
 #include "provider/outcome.hpp"
 #include "quadrille/provider.hpp"
 
@@ -10,7 +11,12 @@ namespace quadrille {
 
 ProviderAnswer::ProviderAnswer(std::string call, std::string_view recorded, bool requires_json)
     : call_(std::move(call)), exceptions_(std::uncaught_exceptions()) {
-  if (const auto decline = provider::after_word(detail::declined_word, recorded)) {
+  if (const auto headers = detail::after_word(detail::headers_word, recorded))
+    headers_ = provider::parse_body(headers->substr(0, headers->find('\n'))).value_or(nlohmann::json());
+  recorded = detail::without_headers(recorded);
+  if (recorded == detail::lost_word) {
+    kind_ = Kind::lost;
+  } else if (const auto decline = provider::after_word(detail::declined_word, recorded)) {
     kind_ = Kind::declined;
     body_ = *decline;
   } else if (const auto absence = provider::after_word(detail::missing_word, recorded)) {
@@ -30,30 +36,38 @@ ProviderAnswer::ProviderAnswer(std::string call, std::string_view recorded, bool
 
 // A container's destructor must not throw, so an unexamined decline never gets into one.
 ProviderAnswer::ProviderAnswer(const ProviderAnswer& other)
-    : call_(other.call_), kind_(other.kind_), body_(other.body()), json_(other.json_), exceptions_(other.exceptions_) {}
+    : call_(other.call_),
+      kind_(other.kind_),
+      body_(other.body()),
+      json_(other.json_),
+      headers_(other.headers_),
+      exceptions_(other.exceptions_) {}
 
 // NOLINTNEXTLINE(performance-noexcept-move-constructor,bugprone-exception-escape)
 ProviderAnswer& ProviderAnswer::operator=(ProviderAnswer&& other) {
   if (this == &other) return *this;
-  require_examined();
+  if (kind_ != Kind::lost) require_examined();
   call_ = std::move(other.call_);
   kind_ = other.kind_;
   body_ = std::move(other.body_);
   json_ = std::move(other.json_);
+  headers_ = std::move(other.headers_);
   is_examined_ = std::exchange(other.is_examined_, true);
   return *this;
 }
 
 // NOLINTNEXTLINE(bugprone-exception-escape)
 ProviderAnswer::~ProviderAnswer() noexcept(false) {
-  if (std::uncaught_exceptions() <= exceptions_) require_examined();
+  if (std::uncaught_exceptions() <= exceptions_ && kind_ != Kind::lost) require_examined();
 }
 
 void ProviderAnswer::require_examined() const {
   if (is_examined_) return;
+  if (kind_ == Kind::lost)
+    throw Error(Disposition::park, "the answer to " + call_ + " was lost, and the step does not ask is_lost()");
   if (kind_ == Kind::missing)
     throw Error(Disposition::park, call_ + " returned 404, and the step does not ask is_missing()");
-  throw Error(Disposition::park, call_ + " was declined" + provider::code_in(body_, "") +
+  throw Error(Disposition::park, call_ + " was declined" + provider::code_in(body_) +
                                      ", and the step does not ask is_declined(); add that, or dismiss the call to "
                                      "send it again");
 }
@@ -66,6 +80,22 @@ bool ProviderAnswer::is_declined() const {
 bool ProviderAnswer::is_missing() const {
   is_examined_ |= kind_ == Kind::missing;
   return kind_ == Kind::missing;
+}
+
+bool ProviderAnswer::is_lost() const {
+  is_examined_ |= kind_ == Kind::lost;
+  return kind_ == Kind::lost;
+}
+
+std::string ProviderAnswer::header(std::string_view name) const {
+  require_examined();
+  if (const auto value = headers_.find(lower_case(std::string(name))); value != headers_.end())
+    return scalar_text(*value);
+  if (kind_ != Kind::success) return {};
+  throw Error(Disposition::park,
+              "the answer to " + call_ + " has no header '" + std::string(name) +
+                  "'; only those in ProviderOptions::response_headers are recorded",
+              ReasonClass::technical);
 }
 
 const nlohmann::json& ProviderAnswer::json() const {
@@ -101,6 +131,16 @@ std::int64_t ProviderAnswer::integer(std::string_view member) const {
     return number;
   throw Error(Disposition::park, "the answer to " + call_ + " has no integer '" + std::string(member) + "'",
               ReasonClass::technical);
+}
+
+std::string ProviderResponse::text(std::string_view member) const {
+  const auto* value = find_member(json, member);
+  return value != nullptr && value->is_primitive() && !value->is_null() ? scalar_text(*value) : "";
+}
+
+std::string ProviderResponse::header(std::string_view name) const {
+  const auto value = headers.find(lower_case(std::string(name)));
+  return value == headers.end() ? "" : value->second;
 }
 
 }  // namespace quadrille

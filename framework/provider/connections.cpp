@@ -22,7 +22,7 @@ constexpr std::size_t max_idle_connections = 64;
 struct Transfer {
   bool may_resend = false;
   bool is_resend = false;
-  bool is_oversized = false;
+  std::size_t max_body_bytes = 0;
   Exchange exchange{};
 };
 
@@ -37,32 +37,18 @@ int before_sending(void* data, char* /*peer*/, char* /*local*/, int /*peer_port*
 
 std::size_t receive_body(char* bytes, std::size_t /*size*/, std::size_t count, void* data) {
   auto& transfer = *static_cast<Transfer*>(data);
-  transfer.is_oversized = transfer.exchange.body.size() + count > Connections::max_body_bytes;
-  if (transfer.is_oversized) return 0;
+  transfer.exchange.is_oversized = transfer.exchange.body.size() + count > transfer.max_body_bytes;
+  if (transfer.exchange.is_oversized) return 0;
   transfer.exchange.body.append(bytes, count);
   return count;
 }
 
-const char* response_header(CURL* handle, const char* name) {
-  curl_header* header = nullptr;
-  return curl_easy_header(handle, name, 0, CURLH_HEADER, -1, &header) == CURLHE_OK ? header->value : nullptr;
-}
-
-/// A date counts from the response's own Date, so that the two clocks need not agree.
-std::optional<std::chrono::seconds> retry_after_of(CURL* handle) {
-  const char* value = response_header(handle, "Retry-After");
-  if (value == nullptr) return std::nullopt;
-  const std::string text = value;
-  if (!text.empty() && text.find_first_not_of("0123456789.") == std::string::npos) {
-    auto seconds = std::numeric_limits<std::int32_t>::max();  // stays if the number is larger
-    if (std::from_chars(text.data(), text.data() + text.size(), seconds).ec == std::errc::invalid_argument) return {};
-    return std::chrono::seconds(seconds);
-  }
-  const auto until = curl_getdate(text.c_str(), nullptr);
-  if (until < 0) return std::nullopt;
-  const char* date = response_header(handle, "Date");
-  const auto sent = date == nullptr ? -1 : curl_getdate(date, nullptr);
-  return std::chrono::seconds(until - (sent < 0 ? std::time(nullptr) : sent));
+/// A repeated header keeps its first value.
+Headers response_headers(CURL* handle) {
+  Headers headers;
+  for (curl_header* header = nullptr; (header = curl_easy_nextheader(handle, CURLH_HEADER, -1, header)) != nullptr;)
+    headers.emplace(lower_case(header->name), header->value);
+  return headers;
 }
 
 template <class Value>
@@ -124,6 +110,20 @@ bool is_loopback_host(const std::string& host) {
 
 }  // namespace
 
+std::optional<std::chrono::seconds> retry_after_in(const Headers& headers) {
+  if (!headers.contains("retry-after")) return std::nullopt;
+  const auto& text = headers.at("retry-after");
+  if (!text.empty() && text.find_first_not_of("0123456789.") == std::string::npos) {
+    auto seconds = std::numeric_limits<std::int32_t>::max();  // stays if the number is larger
+    if (std::from_chars(text.data(), text.data() + text.size(), seconds).ec == std::errc::invalid_argument) return {};
+    return std::chrono::seconds(seconds);
+  }
+  const auto until = curl_getdate(text.c_str(), nullptr);
+  if (until < 0) return std::nullopt;
+  const auto sent = headers.contains("date") ? curl_getdate(headers.at("date").c_str(), nullptr) : -1;
+  return std::chrono::seconds(until - (sent < 0 ? std::time(nullptr) : sent));
+}
+
 std::optional<BaseUrl> BaseUrl::parse(const std::string& url) {
   const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parsed(curl_url(), curl_url_cleanup);
   if (url.find_first_of(std::string_view("?#\0", 3)) != std::string::npos ||
@@ -158,7 +158,7 @@ Connections::Handle Connections::take_handle() {
 }
 
 Exchange Connections::send(const Target& target, const Request& request, const Headers& headers) {
-  Transfer transfer{.may_resend = request.method == "GET"};
+  Transfer transfer{.may_resend = request.method == "GET", .max_body_bytes = target.max_body_bytes};
   const auto list = header_list(headers);
   auto owned = take_handle();
   auto* handle = owned.get();
@@ -179,10 +179,10 @@ Exchange Connections::send(const Target& target, const Request& request, const H
   long status = 0;
   curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
   exchange.status = static_cast<int>(status);
-  exchange.retry_after = retry_after_of(handle);
+  exchange.headers = response_headers(handle);
   // libcurl's detailed messages are not used, because they can quote the URL and the response.
-  if (transfer.is_oversized)
-    exchange.failure = "the response has more than " + std::to_string(max_body_bytes) + " bytes";
+  if (exchange.is_oversized)
+    exchange.failure = "the response has more than " + std::to_string(target.max_body_bytes) + " bytes";
   else if (transfer.is_resend || (result == CURLE_COULDNT_CONNECT && exchange.may_have_arrived))
     exchange.failure = "the connection was closed";
   else if (result != CURLE_OK)

@@ -28,6 +28,7 @@ struct Target {
   std::string tls_ca;  ///< files; each may be empty
   std::string tls_certificate;
   std::string tls_key;
+  std::size_t max_body_bytes = 0;
 };
 
 /// What has come of one attempt to send a request.
@@ -37,15 +38,16 @@ struct Exchange {
   bool is_misconfigured = false;  ///< the failure will not pass by itself
   int status = 0;                 ///< 0 without a status line
   std::string body{};
-  std::optional<std::chrono::seconds> retry_after{};
+  Headers headers{};  ///< with lower-case names
+  bool is_oversized = false;
 };
+
+/// A date counts from the response's own Date, so that the two clocks need not agree.
+[[nodiscard]] std::optional<std::chrono::seconds> retry_after_in(const Headers& headers);
 
 /// Sends requests with libcurl, and keeps their connections for the next ones. Thread-safe.
 class Connections {
  public:
-  /// Leaves room in a recorded answer for the word that marks a decline.
-  static constexpr std::size_t max_body_bytes = 65'500;
-
   /// Sends a request that changes something at most once. `headers` have lower-case names.
   [[nodiscard]] Exchange send(const Target& target, const Request& request, const Headers& headers);
 

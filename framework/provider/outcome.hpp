@@ -8,34 +8,62 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace quadrille::provider {
+
+using detail::after_word;
 
 /// How the response to one request is judged.
 struct Expectation {
   std::string provider;
-  std::string call;  ///< Request::name
-  bool is_read = false;
-  bool requires_json = true;
+  const ProviderOptions& options;
+  const Request& request;
   std::set<int> declines{};
-  std::string token{};  ///< which no error may repeat
+  bool is_resend = false;              ///< an earlier sending may have been applied, or may still run
+  std::vector<std::string> secrets{};  ///< which no answer and no error may repeat; empty if none was sent
+
+  [[nodiscard]] bool is_read() const { return request.encoding == Encoding::query; }
 };
 
 /// Marks a success whose text could be taken for another kind of answer.
 inline constexpr std::string_view success_word = "success";
 
-/// Returns the answer as it is recorded. Throws Unknown if the provider may have applied the request, and another Error
-/// if it has not.
-[[nodiscard]] std::string recorded_answer(const Exchange& exchange, const Expectation& expected);
+/// One exchange, judged. It refers to the expectation.
+class Outcome {
+ public:
+  Outcome(Exchange exchange, const Expectation& expected);
 
-/// The rest of a recorded answer that begins with this word.
-[[nodiscard]] std::optional<std::string_view> after_word(std::string_view word, std::string_view recorded);
+  /// The answer as it is recorded. Throws Unknown if the provider may have applied the request, and another Error if it
+  /// has not.
+  [[nodiscard]] std::string answer() const;
+  /// It may be that the provider serves no request at all.
+  [[nodiscard]] bool suggests_outage() const;
+  /// Why a resend would end the same way, as a clause. Empty if one may help.
+  [[nodiscard]] std::string why_final() const;
+  /// Without the secrets.
+  [[nodiscard]] const std::string& body() const { return exchange_.body; }
+
+ private:
+  [[nodiscard]] ProviderVerdict ask_judge() const;
+  [[nodiscard]] std::string retry_advice() const;
+  [[nodiscard]] std::string result() const;
+  [[nodiscard]] std::string success() const;
+  [[nodiscard]] std::string recorded(std::string_view word) const;
+  [[noreturn]] void throw_unknown(const std::string& cause) const;
+  [[noreturn]] void throw_by_status() const;
+
+  Exchange exchange_;
+  const Expectation& expected_;
+  ProviderVerdict verdict_ = ProviderVerdict::by_status;
+  bool has_judge_failed_ = false;
+};
 
 /// Null for a blank body, and empty if it is not JSON.
 [[nodiscard]] std::optional<nlohmann::json> parse_body(std::string_view body);
 
 /// " (card_declined)" if the body has a short machine-readable code, and otherwise an empty text. The rest of a body
-/// may be personal data.
-[[nodiscard]] std::string code_in(std::string_view body, const std::string& token);
+/// may be personal data. The body has no secrets.
+[[nodiscard]] std::string code_in(std::string_view body);
 
 }  // namespace quadrille::provider

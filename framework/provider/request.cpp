@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <sstream>
 
 namespace quadrille::provider {
 namespace {
@@ -37,11 +38,16 @@ std::string filled_path(const Request& request) {
   return path + pattern.substr(done);
 }
 
-/// A null is left out.
-void append_form(std::string& form, const std::string& name, const nlohmann::json& value) {
+void append_form(std::string& form, const std::string& name, const nlohmann::json& value, bool repeats_names) {
   if (value.is_structured()) {
-    for (const auto& item : value.items())
-      append_form(form, name.empty() ? item.key() : name + "[" + item.key() + "]", item.value());
+    for (const auto& item : value.items()) {
+      const bool repeats = repeats_names && value.is_array() && item.value().is_primitive();
+      append_form(form,
+                  repeats        ? name
+                  : name.empty() ? item.key()
+                                 : name + "[" + item.key() + "]",
+                  item.value(), repeats_names);
+    }
   } else if (!value.is_null()) {
     form += (form.empty() ? "" : "&") + url_encoded(name) + "=" + url_encoded(scalar_text(value));
   }
@@ -70,6 +76,24 @@ std::string method_of(Encoding encoding, const ProviderCall& call) {
 
 }  // namespace
 
+std::string form_of(const nlohmann::json& members, bool repeats_names) {
+  std::string form;
+  append_form(form, "", members, repeats_names);
+  return form;
+}
+
+std::string body_with_key(const Request& request, const ProviderOptions& options, const std::string& key) try {
+  auto members = nlohmann::json::parse(request.members);
+  auto* place = &members;
+  std::istringstream names(options.key_member);
+  for (std::string name; std::getline(names, name, '.');) place = &(*place)[name];
+  if (!place->is_null()) refuse(request, "the client sets '" + options.key_member + "'; leave it out of the body");
+  *place = key;
+  return request.encoding == Encoding::json ? members.dump() : form_of(members, options.repeats_names);
+} catch (const nlohmann::json::exception&) {
+  refuse(request, "the body is not an object with a place for the key '" + options.key_member + "'");
+}
+
 bool is_header(const std::string& name, const std::string& value) {
   const auto is_control = [](unsigned char c) { return (c < ' ' && c != '\t') || c == 0x7f; };
   const auto lower = lower_case(name);
@@ -80,8 +104,9 @@ bool is_header(const std::string& name, const std::string& value) {
 }
 
 Request make_request(const std::string& provider, Encoding encoding, const ProviderPath& path,
-                     const nlohmann::json& members, const ProviderCall& call) {
+                     const nlohmann::json& members, const ProviderCall& call, bool repeats_names) {
   Request request;
+  request.encoding = encoding;
   request.method = method_of(encoding, call);
   request.pattern = path.pattern();
   request.values = path.values();
@@ -104,8 +129,7 @@ Request make_request(const std::string& provider, Encoding encoding, const Provi
     refuse(request, "a text is not UTF-8; encode bytes as Base64");
   }
 
-  std::string form;
-  if (encoding != Encoding::json) append_form(form, "", members);
+  const auto form = encoding == Encoding::json ? "" : form_of(members, repeats_names);
   if (encoding == Encoding::query) {
     if (!form.empty()) request.target += (request.target.find('?') == std::string::npos ? "?" : "&") + form;
   } else if (method != "DELETE" || !members.is_null()) {

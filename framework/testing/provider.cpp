@@ -31,19 +31,41 @@ void FakeProvider::advance(std::chrono::milliseconds length) {
 }
 
 void FakeProvider::refund(const std::string& key, const std::string& charge_id) {
-  check_refund(charge_id, std::nullopt);
-  receive({{key, "refund " + charge_id}, charge_id});
+  const Request request{{key, "refund " + charge_id}, charge_id};
+  check_change(request);
+  receive(request);
 }
 
-void FakeProvider::check_refund(const std::string& charge_id, std::optional<std::int64_t> amount) {
+FakeProvider::Entry* FakeProvider::find_entry(const std::string& name) {
+  const auto& id = aliases_.contains(name) ? aliases_.at(name) : name;
+  const auto found = std::ranges::find_if(ledger_, [&](const Entry& entry) { return entry.id == id; });
+  return found == ledger_.end() ? nullptr : &*found;
+}
+
+std::int64_t FakeProvider::rest_of(const Entry& charge) const {
+  return charge.amount - (refunded_.contains(charge.id) ? refunded_.at(charge.id) : 0);
+}
+
+void FakeProvider::check_change(const Request& request) {
   const std::scoped_lock lock(mutex_);
-  const auto charge =
-      std::ranges::find_if(ledger_, [&](const Entry& entry) { return entry.is_charge && entry.id == charge_id; });
-  if (charge == ledger_.end())
-    throw Error(Disposition::park, "the provider has no charge with the id '" + charge_id + "'");
-  if (amount && *amount != charge->amount)
-    throw Error(Disposition::park, "the refund of " + charge_id + " has the amount " + std::to_string(*amount) +
-                                       ", and the charge has " + std::to_string(charge->amount));
+  const auto& id = request.reverses;
+  const auto* charge = find_entry(id);
+  const auto require = [](bool holds, const std::string& problem) {
+    if (!holds) throw Error(Disposition::park, problem);
+  };
+  if (charge == nullptr || !charge->is_charge)
+    throw Error(Disposition::park, "the provider has no charge with the id '" + id + "'");
+  if (const auto known = keys_.find(request.entry.key); known != keys_.end() && known->second.answer) return;
+  const bool refunds = request.kind == Route::Kind::refund;
+  require(refunds || held_.contains(charge->id), id + " is not a hold, or has been captured; refund it instead");
+  require(!refunds || !held_.contains(charge->id), "the hold " + id + " has not been captured; void it instead");
+  require(request.kind != Route::Kind::capture || charge->reversals == 0, "the hold " + id + " has been voided");
+  const auto rest = rest_of(*charge);
+  const auto part = request.part.value_or(rest);
+  require(part == rest || (request.may_be_partial && part > 0 && part < rest),
+          std::string(refunds ? "the refund of " : "the request for ") + id + " has the amount " +
+              std::to_string(part) + ", and the charge has " + std::to_string(rest) +
+              "; {.partial = true} allows a smaller one");
 }
 
 void FakeProvider::send(const std::string& key, const std::string& request) { receive({{key, request}}); }
@@ -95,11 +117,26 @@ void FakeProvider::apply(const Request& request) {
   auto entry = request.entry;
   entry.id = (entry.is_charge ? "ch_" : "op_") + std::to_string(ledger_.size() + 1);
   keys_.at(entry.key).answer = entry.id;
-  if (request.reverses.empty()) return ledger_.push_back(std::move(entry));
-  const auto is_meant = [&](const Entry& other) {
-    return other.key == request.reverses || other.id == request.reverses;
-  };
-  if (const auto charge = std::ranges::find_if(ledger_, is_meant); charge != ledger_.end()) ++charge->reversals;
+  if (request.reverses.empty()) {
+    aliases_.try_emplace(entry.key, entry.id);
+    if (request.kind == Route::Kind::hold) held_.insert(entry.id);
+    if (!request.name.empty()) aliases_[request.name] = entry.id;
+    return ledger_.push_back(std::move(entry));
+  }
+  auto* charge = find_entry(request.reverses);
+  if (charge == nullptr) return;
+  if (request.kind == Route::Kind::capture) {
+    keys_.at(entry.key).answer = "cap_" + charge->id;
+    aliases_["cap_" + charge->id] = charge->id;
+    charge->amount = request.part.value_or(charge->amount);
+    held_.erase(charge->id);
+  } else if (const auto rest = rest_of(*charge); request.part.value_or(rest) < rest) {
+    refunded_[charge->id] += request.part.value_or(rest);
+    if (!partial_refunds_.insert(entry.request).second) dropped_.insert("'" + entry.request + "' was applied twice");
+  } else {
+    refunded_.erase(charge->id);
+    ++charge->reversals;
+  }
 }
 
 void FakeProvider::apply_late_calls() {
@@ -114,7 +151,9 @@ std::vector<FakeProvider::Entry> FakeProvider::ledger() const {
 
 std::int64_t FakeProvider::balance() const {
   std::int64_t sum = 0;
-  for (const auto& entry : ledger()) sum += entry.amount * (1 - static_cast<std::int64_t>(entry.reversals));
+  const std::scoped_lock lock(mutex_);
+  for (const auto& entry : ledger_)
+    if (!held_.contains(entry.id)) sum += rest_of(entry) - entry.amount * entry.reversals;
   return sum;
 }
 
@@ -141,7 +180,12 @@ std::vector<std::string> FakeProvider::violations(const std::function<SagaState(
     else if (state != SagaState::completed && state != SagaState::cancelled)
       problem << "was applied, and its saga is " << state;
     else if (entry.is_charge && (entry.reversals > 0) != (state == SagaState::cancelled))
-      problem << (entry.reversals > 0 ? "was reversed" : "was not reversed") << ", and its saga is " << state;
+      problem << (entry.reversals > 0            ? "was reversed"
+                  : refunded_.contains(entry.id) ? "was only partly reversed"
+                                                 : "was not reversed")
+              << ", and its saga is " << state;
+    else if (held_.contains(entry.id) && state == SagaState::completed)
+      problem << "was never captured, and its saga is " << state;
     if (!problem.str().empty()) found.push_back("'" + entry.request + "' (key " + entry.key + ") " + problem.str());
   }
   return found;

@@ -4,16 +4,27 @@
 #include "quadrille/testing/provider.hpp"
 
 #include <algorithm>
+#include <charconv>
 
 namespace quadrille::testing {
 namespace {
 
-/// A form may carry its amount as text.
-std::optional<std::int64_t> amount_in(const nlohmann::json& members, const std::string& name) {
-  const auto* value = find_member(members, name);
+/// A form may carry its amount as text. Empty if there is none, or if it has too many decimal places.
+std::optional<std::int64_t> amount_in(const nlohmann::json& body, const FakeProvider::Members& members) {
+  const auto* value = members.amount.empty() ? nullptr : find_member(body, members.amount);
   if (value == nullptr) return std::nullopt;
-  const auto number = nlohmann::json::parse(scalar_text(*value), nullptr, false);
-  return number.is_number_integer() ? std::optional(number.get<std::int64_t>()) : std::nullopt;
+  auto digits = scalar_text(*value);
+  auto places = static_cast<std::size_t>(std::max(members.decimals, 0));
+  if (const auto point = digits.find('.'); point != std::string::npos) {
+    const auto given = digits.erase(point, 1).size() - point;
+    places = std::max<std::size_t>(places, 2);
+    if (given > places) return std::nullopt;
+    places -= given;
+  }
+  digits.append(places, '0');
+  std::int64_t amount = 0;
+  const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), amount);
+  return read.ec == std::errc() && read.ptr == digits.data() + digits.size() ? std::optional(amount) : std::nullopt;
 }
 
 std::string recorded_answer(const FakeProvider::Members& members, const std::string& id) {
@@ -44,6 +55,34 @@ FakeProvider& FakeProvider::sends(const std::string& path, Members members) {
   return add_route(path, {.kind = Route::Kind::send, .members = std::move(members)});
 }
 
+FakeProvider& FakeProvider::holds(const std::string& path, Members members) {
+  return add_route(path, {.kind = Route::Kind::hold, .members = std::move(members)});
+}
+
+FakeProvider& FakeProvider::captures(const std::string& path, Members members) {
+  return add_route(path, {.kind = Route::Kind::capture, .members = std::move(members)});
+}
+
+FakeProvider& FakeProvider::voids(const std::string& path, Members members) {
+  return add_route(path, {.kind = Route::Kind::release, .members = std::move(members)});
+}
+
+FakeProvider& FakeProvider::creates(const std::string& path, Members members) {
+  members.amount.clear();
+  return charges(path, std::move(members));
+}
+
+FakeProvider& FakeProvider::deletes(const std::string& path, Members members) {
+  members.amount.clear();
+  return refunds(path, std::move(members));
+}
+
+FakeProvider& FakeProvider::responds(const std::string& path, Response response) {
+  const std::scoped_lock lock(mutex_);
+  responses_.emplace(path, std::move(response));
+  return *this;
+}
+
 FakeProvider& FakeProvider::add_route(const std::string& path, Route route) {
   if (!nlohmann::json::parse(route.members.success, nullptr, false).is_object())
     throw std::runtime_error("the FakeProvider's `success` for " + path + " is not a JSON object");
@@ -61,7 +100,8 @@ FakeProvider& FakeProvider::answers(const std::string& path, std::optional<std::
 FakeProvider::Route FakeProvider::route_of(const detail::ProviderRequest& request) {
   const auto& path = request.pattern;
   const std::scoped_lock lock(mutex_);
-  if (const auto route = routes_.find(path); route != routes_.end()) return route->second;
+  for (const auto& name : {request.method + " " + path, path})
+    if (const auto route = routes_.find(name); route != routes_.end()) return route->second;
   if (path.ends_with("/charges")) return {.kind = Route::Kind::charge, .members = {}};
   if (path.ends_with("/refunds")) return {.kind = Route::Kind::refund, .members = {}};
   // To take it for a send would let a charge pass without its refund.
@@ -76,28 +116,75 @@ std::string FakeProvider::answer_read(const detail::ProviderRequest& request) {
   refuse_request(request, "give it a body with answers(\"" + request.pattern + "\", BODY)");
 }
 
-std::string FakeProvider::answer_client(const std::string& key, const detail::ProviderRequest& request) {
-  if (key.empty()) return answer_read(request);
-  const auto route = route_of(request);
+FakeProvider::Request FakeProvider::request_for(const std::string& key, const detail::ProviderRequest& request,
+                                                const Route& route) {
   const auto& names = route.members;
-  const auto members = nlohmann::json::parse(request.members);
-  const auto amount = amount_in(members, names.amount);
+  const auto body = nlohmann::json::parse(request.members);
+  const auto amount = amount_in(body, names);
   Request sent{.entry = {.key = key, .request = request.text},
-               .recorded = [names](const std::string& id) { return recorded_answer(names, id); }};
-  if (route.kind == Route::Kind::charge) {
-    if (!amount)
-      refuse_request(request, "it has no integer '" + names.amount + "'; name it with charges(PATH, {.amount = NAME})");
-    sent.entry.amount = *amount;
+               .recorded = [names](const std::string& id) { return recorded_answer(names, id); },
+               .kind = route.kind,
+               .part = amount,
+               .may_be_partial = names.partial};
+  if (route.kind == Route::Kind::charge || route.kind == Route::Kind::hold) {
+    if (!amount && !names.amount.empty())
+      refuse_request(request,
+                     "it has no integer '" + names.amount +
+                         "' or decimal amount; name it with charges(PATH, {.amount = NAME}), or use creates(PATH)");
+    sent.entry.amount = amount.value_or(0);
     sent.entry.is_charge = true;
-  } else if (route.kind == Route::Kind::refund) {
-    const auto* charge = find_member(members, names.charge);
+    if (names.amount.empty() && !request.values.empty()) sent.name = request.values.back();
+  } else if (route.kind != Route::Kind::send) {
+    const auto* charge = find_member(body, names.charge);
     if (charge == nullptr && request.values.empty())
       refuse_request(request,
                      "it has no '" + names.charge + "'; name the charge's id with refunds(PATH, {.charge = NAME})");
     sent.reverses = charge != nullptr ? scalar_text(*charge) : request.values.back();
-    check_refund(sent.reverses, amount);
   }
-  return sent.recorded(receive(sent));
+  return sent;
+}
+
+std::optional<FakeProvider::Response> FakeProvider::next_response(const detail::ProviderRequest& request) {
+  const std::scoped_lock lock(mutex_);
+  for (const auto& path : {request.method + " " + request.pattern, request.pattern})
+    if (responses_.contains(path)) {
+      ++requests_;
+      return std::move(responses_.extract(responses_.lower_bound(path)).mapped());
+    }
+  return std::nullopt;
+}
+
+bool FakeProvider::reports_progress(const std::string& key) {
+  const std::scoped_lock lock(mutex_);
+  return late_.contains(key) && told_in_progress_.insert(key).second;
+}
+
+std::string FakeProvider::answer_client(const std::string& key, const detail::ProviderRequest& request) {
+  if (const auto response = next_response(request)) return request.receive(*response);
+  if (key.empty()) return answer_read(request);
+  const auto route = route_of(request);
+  const auto& members = route.members;
+  // The ledger may have no entry that shows such a fault.
+  const auto report = [&](const std::string& problem) {
+    const std::scoped_lock lock(mutex_);
+    dropped_.insert("at " + request.pattern + ", " + problem);
+    refuse_request(request, problem);
+  };
+  if (members.in_progress && reports_progress(key)) {
+    static_cast<void>(request.receive(*members.in_progress));
+    report("the Provider takes `in_progress` for an answer; let its judge return unknown");
+  }
+  const auto sent = request_for(key, request, route);
+  if (route.kind != Route::Kind::charge && route.kind != Route::Kind::hold && route.kind != Route::Kind::send)
+    check_change(sent);
+  const auto id = receive(sent);
+  if (id.empty() && members.decline_status == 0) return sent.recorded(id);
+  auto answer = request.receive(id.empty() ? Response{.status = members.decline_status, .body = members.decline}
+                                           : Response{.body = sent.recorded(id), .headers = members.headers});
+  if (detail::after_word(detail::declined_word, detail::without_headers(answer)).has_value() != id.empty())
+    report(id.empty() ? "the Provider takes its decline for a success; let its judge return declined"
+                      : "the Provider's judge takes its success for a decline");
+  return answer;
 }
 
 }  // namespace quadrille::testing

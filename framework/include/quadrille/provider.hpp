@@ -7,6 +7,7 @@
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -55,6 +56,9 @@ class ProviderAnswer {
   [[nodiscard]] bool is_declined() const;
   /// Provider::get() has found nothing at its path.
   [[nodiscard]] bool is_missing() const;
+  /// With ProviderOptions::at_most_once: the request may or may not have arrived. Such an answer may be dropped, but
+  /// any other use throws Error(park) until the step has asked this.
+  [[nodiscard]] bool is_lost() const;
 
   /// Whether the member exists and is not null.
   [[nodiscard]] bool has(std::string_view member) const;
@@ -65,10 +69,12 @@ class ProviderAnswer {
   /// The whole body. Null if it is empty or not JSON.
   [[nodiscard]] const nlohmann::json& json() const;
   [[nodiscard]] const std::string& body() const;
+  /// One of ProviderOptions::response_headers. Throws Error(park) if a success lacks it; a decline then gives "".
+  [[nodiscard]] std::string header(std::string_view name) const;
 
  private:
   friend class Provider;
-  enum class Kind : std::uint8_t { success, declined, missing };
+  enum class Kind : std::uint8_t { success, declined, missing, lost };
   ProviderAnswer(std::string call, std::string_view recorded, bool requires_json);
   void require_examined() const;
   [[nodiscard]] const nlohmann::json* find(std::string_view member) const;
@@ -77,8 +83,40 @@ class ProviderAnswer {
   Kind kind_ = Kind::success;
   std::string body_;
   nlohmann::json json_;
+  nlohmann::json headers_;
   mutable bool is_examined_ = true;
   int exceptions_ = 0;  ///< in flight when it was made
+};
+
+/// A complete response, as ProviderOptions::judge sees it.
+struct ProviderResponse {
+  std::string method{};  ///< of the request
+  std::string path{};    ///< as the step writes it, with its `{}`
+  int status = 0;
+  std::map<std::string, std::string> headers{};  ///< by their names in lower case
+  std::string body{};
+  nlohmann::json json{};  ///< null if the body is not JSON
+
+  /// A string, a number or a bool in the body, named as in ProviderAnswer. Empty if there is none.
+  [[nodiscard]] std::string text(std::string_view member) const;
+  /// Empty if there is none.
+  [[nodiscard]] std::string header(std::string_view name) const;
+};
+
+/// What a response says about its request.
+enum class ProviderVerdict : std::uint8_t {
+  by_status,    ///< the status decides
+  success,      ///< it is applied
+  declined,     ///< it is refused for good, also if this is the response to a resend
+  unknown,      ///< it may be applied, as while its key is in use; it is sent again
+  not_applied,  ///< it has failed for the moment; it is sent again
+};
+
+/// The OAuth 2 client credentials grant. The file of `--NAME-token-file` contains `client_id:client_secret`.
+struct ProviderOAuth {
+  std::string url{};  ///< the default of `--NAME-token-url`: a URL, or a path below the provider's URL
+  std::map<std::string, std::string> parameters{};  ///< such as `scope` or `audience`
+  bool credentials_in_body = false;                 ///< instead of a Basic login
 };
 
 /// How a provider's API differs from the usual one.
@@ -91,6 +129,15 @@ struct ProviderOptions {
   std::map<std::string, std::string> headers{};  ///< sent with every request, such as an API version
   std::set<int> declines{402};                   ///< the statuses of a decline
   bool requires_json = true;                     ///< false: any body of a 2xx response is an answer
+  /// Judges each response before it is recorded. It runs on several threads at once, and not in a replay.
+  std::function<ProviderVerdict(const ProviderResponse&)> judge{};
+  std::optional<ProviderOAuth> oauth{};
+  std::string key_member{};    ///< puts the idempotency key into the body too, with dots for nesting
+  std::string retry_header{};  ///< a response header whose `true` or `false` says whether a resend can help
+  std::set<std::string> response_headers{};  ///< recorded with each answer, for ProviderAnswer::header()
+  bool repeats_names = false;                ///< an array in a form or query is sent as `to=a&to=b`
+  /// No request is sent again once it may have arrived, and the step goes on. This suits mails and text messages.
+  bool at_most_once = false;
 };
 
 /// How one request differs from the usual one.

@@ -10,6 +10,7 @@
 #include "support/shared_postgres.hpp"
 
 #include <gmock/gmock.h>
+#include <httplib.h>
 
 #include <csignal>
 #include <fstream>
@@ -156,6 +157,81 @@ TEST_F(BilledProgram, ALostChargeIsSettledRefundedAndReplayedWithoutTheProvider)
   changed["QUADRILLE_FEE"] = "8";
   EXPECT_EQ(run("payment", {"case", "run", recorded}, changed).exit_code, 1);
   EXPECT_EQ(bank.requests().size(), sent);
+}
+
+/// The three participants as processes, with a mock provider.
+class BilledSystem : public BilledProgram {
+ protected:
+  BilledSystem() {
+    quadrille::dev::System::Options options;
+    options.folder = folder.path() / "system";
+    std::filesystem::create_directories(options.folder);
+    for (const auto* name : {"order", "payment", "shipping"})
+      options.services.push_back({name,
+                                  quadrille::binaries() / "billed",
+                                  {{"QUADRILLE_PARTICIPANT", name}, {"QUADRILLE_BANK_URL", bank.url()}}});
+    system = std::make_unique<quadrille::dev::System>(quadrille::support::on_shared_server(options));
+    for (const auto* name : {"payment", "shipping"}) system->start(name);
+    for (const auto* name : {"payment", "shipping"}) system->await_ready(name);
+  }
+  void start_orders(const std::string& timeout) {
+    orders = std::make_unique<Runtime>(
+        order, std::multimap<std::string, std::string>{{"nats-url", system->nats_url("order")},
+                                                       {"database-url", system->service_url("order")},
+                                                       {"timeout", "Expire=" + timeout}});
+    orders->start();
+  }
+  auto place(const std::string& id) {
+    return orders->submit(
+        "Place", quadrille::testing::message<PlaceOrder>("item: 'book' cents: 300 order_id: '" + id + "'"), id);
+  }
+  bool ends(const auto& receipt) {
+    return quadrille::eventually([&] { return orders->wait(receipt, std::chrono::seconds(1)).has_value(); });
+  }
+  bool prints(std::vector<std::string> words, const std::string& text) {
+    words.insert(words.end(), {"--nats-url", system->nats_url("operator")});
+    std::string output;
+    const bool is_found =
+        quadrille::eventually([&] { return (output = quadrille::tool(words).output).find(text) != std::string::npos; });
+    if (!is_found) std::cerr << output;
+    return is_found;
+  }
+
+  MockProvider bank;
+  std::unique_ptr<quadrille::dev::System> system;
+  Order order;
+  std::unique_ptr<Runtime> orders;
+};
+
+TEST_F(BilledSystem, AnOperatorSeesAnOutageAndTheBodyOfARefusal) {
+  bank.answer_with(MockProvider::reply(503));
+  start_orders("1h");
+  const auto waiting = place("1");
+  ASSERT_TRUE(prints({"status", "--format", "table"}, "payment has waited for provider bank"));
+  EXPECT_TRUE(quadrille::eventually([&] {
+    const auto metrics = httplib::Client("http://" + system->http("payment")).Get("/metrics");
+    return metrics && metrics->body.find(R"(provider_waiting_messages{participant="payment",provider="bank"} 1)") !=
+                          std::string::npos;
+  }));
+  bank.answer_with(MockProvider::reply(200, R"({"id":"ch_1"})"));
+  ASSERT_TRUE(ends(waiting));
+
+  bank.answer_with(MockProvider::reply(422, R"({"why":[{"text":"Ada is blocked"}]})"));
+  const auto refused = place("2");
+  ASSERT_TRUE(prints({"parked", "list", "--participant", "payment"}, "returned 422"));
+  EXPECT_TRUE(prints({"replay", "--saga", refused.saga_id, "--personal", "--format", "html"}, "Ada is blocked"));
+  EXPECT_THAT(quadrille::content(system->log("payment")), Not(HasSubstr("Ada")));
+}
+
+TEST_F(BilledSystem, AnOrderThatTimedOutWhilePaymentWasDownIsNotCharged) {
+  system->process("payment").kill();
+  start_orders("1s");
+  const auto receipt = place("1");
+  ASSERT_TRUE(prints({"replay", "--saga", receipt.saga_id}, "ShipmentRefused"));
+  std::this_thread::sleep_for(std::chrono::seconds(2));  // a fresh trigger does not wait
+  system->start("payment");
+  ASSERT_TRUE(ends(receipt));
+  EXPECT_EQ(bank.requests().size(), 0U);
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 #include "core/json_member.hpp"
 #include "core/percent_encoding.hpp"
 #include "core/utf8.hpp"
+#include "provider/masking.hpp"
 #include "provider/outcome.hpp"
 #include "unit/fuzz/promise.hpp"
 
@@ -12,18 +13,27 @@ using namespace quadrille;
 namespace {
 
 void judge_response(const std::string& body) {
+  const ProviderOptions options{.requires_json = false};
+  const provider::Request request;
+  const provider::Expectation expected{.provider = "p", .options = options, .request = request, .declines = {402}};
   const auto judged = [&](int status) {
-    return provider::recorded_answer({.may_have_arrived = true, .status = status, .body = body},
-                                     {.provider = "p", .call = "c", .requires_json = false, .declines = {402}});
+    return provider::Outcome({.may_have_arrived = true, .status = status, .body = body}, expected).answer();
   };
   const auto success = judged(200);
   fuzz::expect(!provider::after_word(detail::declined_word, success), "a success is no decline");
   fuzz::expect(provider::after_word(provider::success_word, success).value_or(success) == body, "a body is kept");
   fuzz::expect(provider::after_word(detail::declined_word, judged(402)) == body, "a decline stays one");
-  fuzz::expect(provider::code_in(body, "").size() < 60, "an error has only a short code");
+  fuzz::expect(provider::code_in(body).size() < 60, "an error has only a short code");
   const auto line_end = std::min(body.find('\n'), body.size());
-  if (const auto json = provider::parse_body(body.substr(line_end)))
-    static_cast<void>(find_member(*json, body.substr(0, line_end)));
+  if (const auto json = provider::parse_body(body.substr(line_end))) {
+    const auto first_line = body.substr(0, line_end);
+    static_cast<void>(find_member(*json, first_line));
+    if (first_line.find('\\') == std::string::npos && is_text(first_line))
+      fuzz::expect(
+          provider::parse_body(provider::masked(body.substr(line_end), std::span(&first_line, 1))).has_value() ||
+              body.find("***") != std::string::npos,
+          "masked JSON stays valid");
+  }
 }
 
 void build_request(const std::string& text) try {

@@ -8,5 +8,6 @@ file(CONFIGURE OUTPUT billed/billed.proto CONTENT "${billed}")
 quadrille_contract(billed_contract PROTOS ${CMAKE_CURRENT_BINARY_DIR}/billed/billed.proto IMPORT_DIR ${CMAKE_CURRENT_BINARY_DIR}/billed)
 
 quadrille_tests(provider_tests IN unit_test
-  SOURCES fake_test.cpp requests_test.cpp results_test.cpp settings_test.cpp
+  SOURCES description_test.cpp fake_test.cpp lost_money_test.cpp outage_test.cpp requests_test.cpp results_test.cpp
+          settings_test.cpp vendors_test.cpp
   DEPS billed_contract quadrille::certificates quadrille::provider quadrille::runtime quadrille::testing QuadrilleDep::httplib)

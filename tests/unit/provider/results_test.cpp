@@ -19,8 +19,8 @@ constexpr const char* decline_body = R"({"error":{"code":"card_declined","messag
 
 TEST_F(ProviderClient, AStatusSaysWhetherTheCallWasApplied) {
   const std::map<std::string, std::vector<int>> statuses{{"done", {200, 201, 202}},
-                                                         {"park|", {301, 307, 308, 400, 401, 403, 404, 422}},
-                                                         {"retry|", {408, 425}},
+                                                         {"park|", {301, 307, 308, 400, 403, 404, 422}},
+                                                         {"retry|", {401, 408, 425}},
                                                          {"wait 5|", {429}},
                                                          {"unknown|", {302, 303, 409, 500, 502, 503, 504}}};
   const MockProvider elsewhere;
@@ -83,10 +83,6 @@ TEST_F(ProviderClient, HonoursRetryAfterInBothForms) {
 }
 
 TEST_F(ProviderClient, ASuccessThatCannotBeReadIsUnknown) {
-  const auto json_of = [](std::size_t size) { return '"' + std::string(size - 2, 'x') + '"'; };
-  EXPECT_EQ(charge(MockProvider::reply(200, json_of(65'500))), "done");
-  EXPECT_THAT(charge(MockProvider::reply(200, json_of(65'501))),
-              AllOf(StartsWith("unknown|"), HasSubstr("65500 bytes")));
   EXPECT_THAT(charge(MockProvider::reply(200, "<html>Log in</html>")),
               AllOf(StartsWith("unknown|"), HasSubstr("not JSON")));
   EXPECT_THAT(charge(MockProvider::reply(200, std::string(60'000, '['))), StartsWith("unknown|"));

@@ -62,18 +62,36 @@ class FakeProvider {
   void reverse(const std::string& key, const std::string& charge_key);
   void apply_late_calls();
 
+  /// A response in the provider's own form: `status`, `body` and `headers`. It passes through the Provider's real
+  /// judge.
+  using Response = detail::ProviderReply;
   /// The names in a Provider's requests and answers, with dots for nesting.
   struct Members {
-    std::string amount = "amount";  ///< of a charge. A refund may omit it, and otherwise repeats it.
+    std::string amount = "amount";  ///< of a charge. A refund or capture may omit it, and otherwise repeats it.
     std::string charge = "charge";  ///< of a refund, unless its path has a `{}` for the charge's id
     std::string id = "id";          ///< of the answer
     std::string success = "{}";     ///< the rest of a successful answer, as JSON
     std::string decline = R"({"error":{"code":"card_declined","message":"card declined"}})";
+    int decline_status = 0;  ///< with a status, the decline passes through the judge, as each success does
+    std::map<std::string, std::string> headers{};  ///< of a success
+    std::optional<Response> in_progress{};         ///< answers the first resend of a late call
+    bool partial = false;                          ///< a refund or capture may have a smaller amount
+    int decimals = 0;  ///< the ledger counts in these decimal places; an amount with a point has at least two
   };
-  /// These say what a Provider's request to `path` does. Write the path as the step does, with its `{}`.
+  /// These say what a Provider's request to `path` does. Write the path as the step does, with its `{}`. A method
+  /// may precede it, as in "DELETE /records/{}".
   FakeProvider& charges(const std::string& path, Members members = usual_members());
   FakeProvider& refunds(const std::string& path, Members members = usual_members());
   FakeProvider& sends(const std::string& path, Members members = usual_members());
+  /// A completed saga has to capture its hold, and a cancelled one has to void it or to refund its capture.
+  FakeProvider& holds(const std::string& path, Members members = usual_members());
+  FakeProvider& captures(const std::string& path, Members members = usual_members());
+  FakeProvider& voids(const std::string& path, Members members = usual_members());
+  /// Like charges() and refunds(), for a resource that has no amount. The last value of its path names it too.
+  FakeProvider& creates(const std::string& path, Members members = usual_members());
+  FakeProvider& deletes(const std::string& path, Members members = usual_members());
+  /// The next request to `path` gets this response, and is not applied. Several responses are used in turn.
+  FakeProvider& responds(const std::string& path, Response response);
   /// Provider::get() receives this body for `path`, or is_missing() without one. A path with its values precedes one
   /// with `{}`.
   FakeProvider& answers(const std::string& path, std::optional<std::string> body);
@@ -95,7 +113,7 @@ class FakeProvider {
   };
   /// The applied charges and sends, oldest first.
   [[nodiscard]] std::vector<Entry> ledger() const;
-  /// The sum of the charges, less their reversals.
+  /// The sum of the charges and captures, less their refunds.
   [[nodiscard]] std::int64_t balance() const;
   /// How many requests have come, with repetitions.
   [[nodiscard]] std::size_t requests() const;
@@ -107,14 +125,18 @@ class FakeProvider {
       const std::function<SagaState(const std::string& saga_id)>& state_of) const;
 
  private:
+  struct Route {
+    enum class Kind : std::uint8_t { charge, refund, send, hold, capture, release } kind;
+    Members members;
+  };
   struct Request {
     Entry entry;
-    std::string reverses{};
+    std::string reverses{};                                        ///< or captures
     std::function<std::string(const std::string& id)> recorded{};  ///< the answer that a Provider records
-  };
-  struct Route {
-    enum class Kind : std::uint8_t { charge, refund, send } kind;
-    Members members;
+    Route::Kind kind = Route::Kind::refund;
+    std::optional<std::int64_t> part{};  ///< its amount
+    bool may_be_partial = false;
+    std::string name{};  ///< by which a later request may name this one
   };
   struct Key {
     std::string request;
@@ -132,7 +154,14 @@ class FakeProvider {
   [[nodiscard]] Route route_of(const detail::ProviderRequest& request);
   [[nodiscard]] std::string answer_read(const detail::ProviderRequest& request);
   [[nodiscard]] std::string answer_client(const std::string& key, const detail::ProviderRequest& request);
-  void check_refund(const std::string& charge_id, std::optional<std::int64_t> amount);
+  [[nodiscard]] static Request request_for(const std::string& key, const detail::ProviderRequest& request,
+                                           const Route& route);
+  [[nodiscard]] std::optional<Response> next_response(const detail::ProviderRequest& request);
+  [[nodiscard]] bool reports_progress(const std::string& key);
+  [[nodiscard]] Entry* find_entry(const std::string& name);
+  [[nodiscard]] std::int64_t rest_of(const Entry& charge) const;
+  /// Refuses a refund, capture or void that does not fit its charge.
+  void check_change(const Request& request);
 
   mutable std::mutex mutex_;
   Faults faults_;
@@ -144,7 +173,13 @@ class FakeProvider {
   std::map<std::string, Request> late_;
   std::vector<Entry> ledger_;
   std::set<std::string> dropped_;
-  std::set<std::string> written_off_;  ///< keys that the explorer's operator has dealt with
+  std::set<std::string> written_off_;             ///< keys that the explorer's operator has dealt with
+  std::map<std::string, std::string> aliases_;    ///< the ids of entries, by their other names
+  std::set<std::string> held_;                    ///< the ids of the holds that have not been captured
+  std::map<std::string, std::int64_t> refunded_;  ///< by id, until the partial refunds add up to a reversal
+  std::set<std::string> partial_refunds_;         ///< their requests
+  std::set<std::string> told_in_progress_;        ///< keys
+  std::multimap<std::string, Response> responses_;
   std::map<std::string, Route> routes_;
   std::map<std::string, std::optional<std::string>> reads_;
   detail::ProviderStandIn stand_in_{

@@ -1,0 +1,41 @@
+#pragma once
+
+#include "provider/connections.hpp"
+#include "quadrille/error.hpp"
+
+#include <atomic>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include <string>
+
+namespace quadrille::provider {
+
+/// The token of an OAuth 2 client (RFC 6749, section 4.4). One thread fetches it while the others wait. Thread-safe.
+class AccessToken {
+ public:
+  /// Sends a request to the token endpoint.
+  using Send = std::function<Exchange(Request request)>;
+
+  AccessToken(std::string provider, ProviderOAuth grant) : provider_(std::move(provider)), grant_(std::move(grant)) {}
+
+  /// `credentials` are `client_id:client_secret`. Fetches a token unless it has a valid one other than `rejected`.
+  /// Throws Error(retry) if that fails.
+  [[nodiscard]] std::string get(const std::string& credentials, const std::string& rejected, const Send& send);
+
+ private:
+  [[nodiscard]] Request request_for(const std::string& credentials) const;
+  /// Returns why the response has no token, if so.
+  [[nodiscard]] std::string take_token(const Exchange& exchange, const std::string& credentials);
+
+  const std::string provider_;
+  const ProviderOAuth grant_;
+  std::mutex mutex_;
+  std::atomic<std::uint64_t> fetches_ = 0;
+  std::string failure_;  ///< of the last fetch
+  std::string credentials_;
+  std::string token_;
+  std::chrono::steady_clock::time_point renew_at_;
+};
+
+}  // namespace quadrille::provider

@@ -1,0 +1,122 @@
+// Mistakes in a step that would keep a customer's money. Each one is parked or listed.
+#include "quadrille/testing/provider.hpp"
+#include "unit/provider/shop.hpp"
+
+namespace billed {
+namespace {
+
+using namespace std::chrono_literals;
+using quadrille::testing::FakeProvider;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+class LostMoney : public ::testing::Test {
+ protected:
+  static std::string charge_at(const Provider& provider, Step& step) {
+    const auto charge = provider.post(step, "/charges", {{"amount", 300}, {"order", step.key()}});
+    return charge.is_declined() ? "" : charge.text("id");
+  }
+  /// The number of calls that are listed because of one more order, whose Charge runs `act` and then refuses.
+  std::size_t listed_after_refusal(const Act& act) {
+    payment.charging = [act](const OrderPlaced&, Step& step) {
+      act(step);
+      return PaymentDeclined();
+    };
+    const auto before = shop.listed().size();
+    shop.place(std::to_string(++orders));
+    EXPECT_EQ(shop.count<OrderCancelled>(), orders);
+    return shop.listed().size() - before;
+  }
+  static void miss_a_coupon(Step& step) { EXPECT_FALSE(step.take("coupons", 1)); }
+
+  FakeProvider fake;
+  const Provider plain{"plain"};
+  const Provider judged{"judged", {.judge = [](const auto&) { return quadrille::ProviderVerdict::by_status; }}};
+  WrittenPayment payment;
+  BilledShop shop{payment};
+  int orders = 0;
+};
+
+TEST_F(LostMoney, ARefusalAfterAJudgedSuccessIsListed) {
+  EXPECT_EQ(listed_after_refusal([&](Step& step) { charge_at(judged, step); }), 1U);
+  EXPECT_TRUE(shop.acts().settle_call(shop.listed().at(0).key(), std::nullopt));
+  EXPECT_THAT(shop.listed(), IsEmpty());
+}
+
+TEST_F(LostMoney, ARefusalThatTheDatabaseCausesAfterAnyCallIsListed) {
+  EXPECT_EQ(listed_after_refusal([&](Step& step) { charge_at(plain, step), miss_a_coupon(step); }), 1U);
+  EXPECT_EQ(listed_after_refusal([&](Step& step) { step.call("charge", [](const auto&) {}), miss_a_coupon(step); }),
+            1U);
+}
+
+TEST_F(LostMoney, ADeclinedSecondChargeListsTheFirst) {
+  fake.responds("/second", {.status = 402});
+  EXPECT_EQ(listed_after_refusal([&](Step& step) {
+              charge_at(judged, step);
+              EXPECT_TRUE(judged.post(step, "/second").is_declined());
+            }),
+            1U);
+}
+
+TEST_F(LostMoney, OrdinaryRefusalsListNothing) {
+  fake.sends("/customers");
+  EXPECT_EQ(
+      listed_after_refusal([&](Step& step) { step.call("charge", [](const auto&) { return std::string("no"); }); }),
+      0U);
+  EXPECT_EQ(listed_after_refusal([&](Step& step) {
+              EXPECT_FALSE(step.call("charge", [](const auto&) { return false; }));
+              miss_a_coupon(step);
+            }),
+            0U);
+  EXPECT_EQ(listed_after_refusal([&](Step& step) {
+              const auto id = charge_at(judged, step);
+              miss_a_coupon(step);
+              judged.post(step, "/refunds", {{"charge", id}});
+            }),
+            0U);
+  EXPECT_EQ(listed_after_refusal([&](Step& step) {
+              judged.post(step, "/customers");
+              step.needs_no_reversal();
+              step.call_once("mail", [](const auto&) {});
+              miss_a_coupon(step);
+            }),
+            0U);
+  fake.inject([](const auto&, const auto&) { return FakeProvider::Fault::decline; });
+  EXPECT_EQ(listed_after_refusal([&](Step& step) {
+              plain.post(step, "/customers");
+              EXPECT_EQ(charge_at(plain, step), "");
+              miss_a_coupon(step);
+            }),
+            0U);
+}
+
+TEST_F(LostMoney, AChargeWithoutAnEventStopsItsCompensationUntilItIsDismissed) {
+  payment.charging = [&](const OrderPlaced&, Step& step) -> ChargeResult {
+    charge_at(plain, step);
+    return step.already_recorded();
+  };
+  shop.place("1");
+  shop.world.advance(16min);
+  EXPECT_EQ(shop.count<PaymentRefunded>(), 0);
+  const auto key = fake.ledger().at(0).key;
+  EXPECT_THAT(shop.stuck(), ElementsAre(HasSubstr(key + " of step Charge stands without an event")));
+  EXPECT_TRUE(shop.acts().settle_call(key, std::nullopt));
+  shop.world.advance(1min);
+  EXPECT_EQ(shop.count<OrderCancelled>(), 1);
+}
+
+TEST_F(LostMoney, ADiscardedChargeStopsItsCompensation) {
+  payment.charging = [&](const OrderPlaced&, Step& step) -> ChargeResult {
+    charge_at(plain, step);
+    throw quadrille::Error(quadrille::Disposition::park, "broken");
+  };
+  shop.place("1");
+  ASSERT_TRUE(shop.acts().discard(shop.store().begin()->pending().list("payment", {}, 1).at(0).message_id));
+  shop.world.advance(16min);
+  EXPECT_EQ(shop.count<PaymentRefunded>(), 0);
+  EXPECT_THAT(shop.stuck(), ElementsAre(HasSubstr("stands without an event")));
+}
+
+}  // namespace
+}  // namespace billed

@@ -1,0 +1,107 @@
+// A provider that fails every request, on virtual time.
+#include "unit/provider/shop.hpp"
+
+namespace billed {
+namespace {
+
+using namespace std::chrono_literals;
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+
+class ProviderOutage : public ::testing::Test {
+ protected:
+  ProviderOutage() {
+    payment.charging = [this](const OrderPlaced& order, Step& step) {
+      step.call("bank", "charge " + order.order_id(), [&](const std::string&) {
+        sent_at.push_back(shop.world.clock().now());
+        if (is_away || order.order_id().starts_with("bad"))
+          throw quadrille::Error(quadrille::Disposition::retry, "no connection");
+      });
+      return charged_as(order);
+    };
+  }
+
+  bool is_away = true;
+  std::vector<quadrille::TimePoint> sent_at;
+  WrittenPayment payment;
+  BilledShop shop{payment};
+};
+
+TEST_F(ProviderOutage, CostsNoOrderAndFewRequests) {
+  constexpr int orders = 12;
+  const auto began = shop.world.clock().now();
+  for (int i = 0; i < orders; ++i) shop.place(std::to_string(i));
+  shop.world.advance(5min);
+  const auto before = sent_at.size();
+  shop.world.advance(3min);
+  EXPECT_LE(sent_at.size() - before, 13U) << "one probe in 15 s";
+  EXPECT_THAT(shop.stuck(), IsEmpty());
+  const auto away = shop.away().at("bank");
+  EXPECT_EQ(away.waiting, orders);
+  EXPECT_LE(away.since, began + 1s);
+
+  is_away = false;
+  shop.world.advance(1min);
+  EXPECT_EQ(shop.count<OrderCompleted>(), orders);
+  EXPECT_THAT(shop.away(), IsEmpty());
+}
+
+TEST_F(ProviderOutage, ASingleOrderWaitsToo) {
+  shop.place("1");
+  shop.world.advance(10min);
+  is_away = false;
+  shop.world.advance(30s);
+  EXPECT_EQ(shop.count<OrderCompleted>(), 1);
+}
+
+TEST_F(ProviderOutage, ACallThatFailsBesideHealthyOnesUsesItsAttempts) {
+  is_away = false;
+  shop.place("bad");
+  for (int i = 0; i < 30 && shop.stuck().empty(); ++i) {
+    shop.place(std::to_string(i));
+    shop.world.advance(25s);
+  }
+  EXPECT_THAT(shop.stuck(), ElementsAre("no connection"));
+}
+
+TEST_F(ProviderOutage, CallsThatAlwaysFailDoNotKeepANewOneWaiting) {
+  is_away = false;
+  for (const auto* id : {"bad1", "bad2", "bad3", "bad4"}) shop.place(id);
+  shop.world.advance(2min);
+  shop.place("good");
+  EXPECT_EQ(shop.count<OrderCompleted>(), 1);
+}
+
+TEST(OutageRamp, DoublesTheCallsEachSecondAfterTheReturn) {
+  quadrille::runtime::Outages outages;
+  const quadrille::TimePoint start(24h);
+  for (int i = 0; i < 3; ++i) static_cast<void>(outages.note_failure("bank", std::to_string(i), start + i * 1s));
+  outages.note_answer("bank", start + 1min);
+  const auto admitted_after = [&](std::chrono::seconds time) {
+    int count = 0;
+    for (int i = 0; i < 100; ++i) count += outages.admit("bank", "job", start + 1min + time) ? 0 : 1;
+    return count;
+  };
+  EXPECT_THAT((std::array{admitted_after(0s), admitted_after(1s), admitted_after(2s), admitted_after(20s)}),
+              ElementsAre(8, 8, 16, 100));
+}
+
+TEST(ProviderClientOutage, ServerErrorsAndARevokedTokenAreWaits) {
+  for (const int status : {503, 401}) {
+    MockProvider server;
+    server.answer_with(MockProvider::reply(status));
+    Payment payment;
+    payment.bank.connect_to(server.url(), "token");
+    BilledShop shop(payment);
+    shop.place("1");
+    shop.world.advance(8min);
+    EXPECT_THAT(shop.stuck(), IsEmpty()) << status;
+    EXPECT_EQ(shop.away().at("bank").waiting, 1U);
+    server.answer_with(MockProvider::reply(200, R"({"id":"ch_1"})"));
+    shop.world.advance(30s);
+    EXPECT_EQ(shop.count<OrderCompleted>(), 1);
+  }
+}
+
+}  // namespace
+}  // namespace billed

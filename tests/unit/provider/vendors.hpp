@@ -1,0 +1,130 @@
+#pragma once
+
+#include "unit/provider/billed.hpp"
+
+/// Steps for five real APIs. framework/docs/guides/providers.md shows their descriptions.
+namespace billed::vendors {
+
+using quadrille::ProviderResponse;
+using Verdict = quadrille::ProviderVerdict;
+
+inline PaymentCharged paid(const OrderPlaced& order, const std::string& id) {
+  auto charged = quadrille::from<PaymentCharged>(order);
+  charged.set_charge_id(id);
+  return charged;
+}
+
+struct Stripe : steps::Payment {
+  static Verdict judge(const ProviderResponse& response) {
+    return response.text("error.type") == "card_error" ? Verdict::declined : Verdict::by_status;
+  }
+  quadrille::Provider bank{"bank", {.judge = judge, .retry_header = "Stripe-Should-Retry"}};
+
+  ChargeResult charge(const OrderPlaced& order, Step& step) override {
+    const auto payment = bank.post_form(step, "/v1/payment_intents",
+                                        {{"amount", order.cents()},
+                                         {"currency", "eur"},
+                                         {"payment_method", order.account()},
+                                         {"confirm", true},
+                                         {"error_on_requires_action", true},
+                                         {"metadata", {{"order", order.order_id()}}}});
+    if (payment.is_declined()) return step.refuse<PaymentDeclined>(payment.text("error.code"));
+    return paid(order, payment.text("id"));
+  }
+  PaymentRefunded refund(const PaymentCharged& charged, Step& step) override {
+    bank.post_form(step, "/v1/refunds", {{"payment_intent", charged.charge_id()}});
+    return quadrille::from<PaymentRefunded>(charged);
+  }
+};
+
+struct Adyen : steps::Payment {
+  static Verdict judge(const ProviderResponse& response) {
+    const auto result = response.text("resultCode");
+    if (result == "Refused" || result == "Error" || result == "Cancelled") return Verdict::declined;
+    if (response.text("errorCode") == "704") return Verdict::unknown;
+    return result.empty() || result == "Authorised" ? Verdict::by_status : Verdict::unknown;
+  }
+  quadrille::Provider bank{"bank", {.token_header = "X-API-Key", .token_scheme = "", .judge = judge}};
+
+  static nlohmann::json request_for(const auto& order) {
+    return {{"merchantAccount", "shop"},
+            {"reference", order.order_id()},
+            {"amount", {{"currency", "EUR"}, {"value", order.cents()}}}};
+  }
+  ChargeResult charge(const OrderPlaced& order, Step& step) override {
+    auto request = request_for(order);
+    request["paymentMethod"]["storedPaymentMethodId"] = order.account();
+    const auto payment = bank.post(step, "/payments", request);
+    if (payment.is_declined()) return step.refuse<PaymentDeclined>(payment.text("refusalReason"));
+    return paid(order, payment.text("pspReference"));
+  }
+  PaymentRefunded refund(const PaymentCharged& charged, Step& step) override {
+    bank.post(step, {"/payments/{}/refunds", charged.charge_id()}, request_for(charged));
+    return quadrille::from<PaymentRefunded>(charged);
+  }
+};
+
+struct PayPal : steps::Payment {
+  static Verdict judge(const ProviderResponse& response) {
+    const auto issue = response.text("details.0.issue");
+    if (issue == "INSTRUMENT_DECLINED" || issue == "TRANSACTION_REFUSED") return Verdict::declined;
+    if (response.text("purchase_units.0.payments.captures.0.status") == "DECLINED") return Verdict::declined;
+    return issue.ends_with("_IN_PROGRESS") ? Verdict::unknown : Verdict::by_status;
+  }
+  quadrille::Provider bank{"bank",
+                           {.key_header = "PayPal-Request-Id", .judge = judge, .oauth = {{"/v1/oauth2/token"}}}};
+
+  ChargeResult charge(const OrderPlaced& order, Step& step) override {
+    const auto euros = std::to_string(order.cents() / 100) + "." + std::to_string(100 + order.cents() % 100).substr(1);
+    const nlohmann::json unit{{"invoice_id", order.order_id()},
+                              {"amount", {{"currency_code", "EUR"}, {"value", euros}}}};
+    const auto payment = bank.post(step, "/v2/checkout/orders",
+                                   {{"intent", "CAPTURE"},
+                                    {"purchase_units", nlohmann::json::array({unit})},
+                                    {"payment_source", {{"paypal", {{"vault_id", order.account()}}}}}});
+    if (payment.is_declined()) return step.refuse<PaymentDeclined>(payment.text("details.0.issue"));
+    return paid(order, payment.text("purchase_units.0.payments.captures.0.id"));
+  }
+  PaymentRefunded refund(const PaymentCharged& charged, Step& step) override {
+    bank.post(step, {"/v2/payments/captures/{}/refund", charged.charge_id()});
+    return quadrille::from<PaymentRefunded>(charged);
+  }
+};
+
+struct Square : steps::Payment {
+  static Verdict judge(const ProviderResponse& response) {
+    return response.text("errors.0.category") == "PAYMENT_METHOD_ERROR" ? Verdict::declined : Verdict::by_status;
+  }
+  quadrille::Provider bank{"bank", {.key_header = "", .judge = judge, .key_member = "idempotency_key"}};
+
+  static nlohmann::json money(std::uint32_t cents) { return {{"amount", cents}, {"currency", "EUR"}}; }
+  ChargeResult charge(const OrderPlaced& order, Step& step) override {
+    const auto payment = bank.post(
+        step, "/v2/payments",
+        {{"source_id", order.account()}, {"reference_id", order.order_id()}, {"amount_money", money(order.cents())}});
+    if (payment.is_declined()) return step.refuse<PaymentDeclined>(payment.text("errors.0.code"));
+    return paid(order, payment.text("payment.id"));
+  }
+  PaymentRefunded refund(const PaymentCharged& charged, Step& step) override {
+    bank.post(step, "/v2/refunds", {{"payment_id", charged.charge_id()}, {"amount_money", money(charged.cents())}});
+    return quadrille::from<PaymentRefunded>(charged);
+  }
+};
+
+/// Sends a mail for each order, and charges nothing.
+struct Mailgun : steps::Payment {
+  quadrille::Provider mail{"bank", {.token_scheme = "Basic", .repeats_names = true, .at_most_once = true}};
+
+  ChargeResult charge(const OrderPlaced& order, Step& step) override {
+    mail.post_form(step, "/v3/shop.example/messages",
+                   {{"from", "shop@shop.example"},
+                    {"to", nlohmann::json::array({order.account() + "@shop.example", "archive@shop.example"})},
+                    {"subject", order.order_id()}});
+    return paid(order, "");
+  }
+  PaymentRefunded refund(const PaymentCharged& charged, Step&) override {
+    return quadrille::from<PaymentRefunded>(charged);
+  }
+};
+
+}  // namespace billed::vendors
