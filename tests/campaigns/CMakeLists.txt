@@ -1,2 +1,3 @@
 add_subdirectory(card_faults EXCLUDE_FROM_ALL)
 add_subdirectory(faults)
+add_subdirectory(vendor_faults EXCLUDE_FROM_ALL)

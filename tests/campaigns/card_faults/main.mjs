@@ -13,7 +13,10 @@ import {Shop, waitFor} from './shop.mjs';
 const [bin, folder, sagas, seed] = process.argv.slice(2);
 const orders = planOrders(seed, Number(sagas));
 const provider = new FaultyProvider(orders);
-const shop = new Shop(bin, folder, await provider.listen());
+const shop = new Shop(bin, folder, {name: 'hasty-card', flags: {
+  order: ['--timeout', `Expire=${orderTimeoutMs}ms`],
+  payment: ['--bank-url', await provider.listen(), '--max-attempts', '8'],
+}});
 const operator = new Operator(shop, provider, orders);
 const patienceMs = 420_000 + 200 * orders.length;
 const started = Date.now();

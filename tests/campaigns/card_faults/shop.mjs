@@ -1,4 +1,4 @@
-// The card example on real servers, with two instances of each participant.
+// A program with the card example's participants on real servers, with two instances of each participant.
 import {execFile, spawn} from 'node:child_process';
 import {once} from 'node:events';
 import {createWriteStream, readFileSync} from 'node:fs';
@@ -8,12 +8,11 @@ import {setTimeout as sleep} from 'node:timers/promises';
 import {fileURLToPath} from 'node:url';
 import {promisify} from 'node:util';
 
-import {orderTimeoutMs} from './orders.mjs';
-
 const run = promisify(execFile);
 const participants = ['order', 'payment', 'shipping'];
 const migrations = fileURLToPath(new URL('../../../services/card/migrations', import.meta.url));
 
+/** @typedef {{name: string, flags: Record<string, string[]>, variables?: Record<string, string>}} Program flags are by participant */
 /** @typedef {{participant: string, name: string, process?: import('node:child_process').ChildProcess, url?: string}} Instance */
 
 /**
@@ -43,18 +42,18 @@ export class Shop {
   #servers;
   #bin;
   #folder;
-  #providerUrl;
+  #program;
   #requests = 0;
 
   /**
    * @param {string} bin the folder of the built programs
    * @param {string} folder for data and logs
-   * @param {string} providerUrl
+   * @param {Program} program
    */
-  constructor(bin, folder, providerUrl) {
+  constructor(bin, folder, program) {
     this.#bin = bin;
     this.#folder = folder;
-    this.#providerUrl = providerUrl;
+    this.#program = program;
   }
 
   async startServers() {
@@ -70,10 +69,10 @@ export class Shop {
   /** @param {Instance} instance */
   start(instance) {
     const flags = ['--participant', instance.participant, '--instance', instance.name];
-    if (instance.participant === 'order') flags.push('--http', '127.0.0.1:0', '--timeout', `Expire=${orderTimeoutMs}ms`);
-    if (instance.participant === 'payment') flags.push('--bank-url', this.#providerUrl, '--max-attempts', '8');
+    if (instance.participant === 'order') flags.push('--http', '127.0.0.1:0');
+    flags.push(...(this.#program.flags[instance.participant] ?? []));
     const variables = {QUADRILLE_DATABASE_URL: this.#database(instance.participant), QUADRILLE_START_TIMEOUT: '120s'};
-    const child = this.#spawn(instance.name, 'hasty-card', flags, variables, (line) => {
+    const child = this.#spawn(instance.name, this.#program.name, flags, {...this.#program.variables, ...variables}, (line) => {
       const port = line.match(/http on port (\d+)/)?.[1];
       if (port && instance.process === child) instance.url = `http://127.0.0.1:${port}`;
     });

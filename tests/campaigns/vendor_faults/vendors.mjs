@@ -1,0 +1,81 @@
+// The forms of five APIs, as far as a charge, a refund and a mail need them.
+
+/**
+ * @typedef {[status: number, body: object, headers?: Record<string, string>]} Reply
+ * @typedef {{path: string, headers: import('node:http').IncomingHttpHeaders, text: string}} Request
+ * @typedef {{key?: string, order?: string, card?: string, cents?: number, refunds?: string}} Intent
+ * @typedef {object} Vendor
+ * @property {(request: Request) => string | undefined} token
+ * @property {(request: Request) => Intent} read
+ * @property {(id: string) => Reply} success
+ * @property {Reply} [decline]
+ * @property {Reply} [inProgress] without it, a resend waits for the first request
+ * @property {string} [tokenPath] of its OAuth endpoint
+ * @property {string} [user] of its Basic login
+ */
+
+/** @param {Request} request */
+const bearer = ({headers}) => headers.authorization?.replace(/^Bearer /, '');
+/** @param {Request} request */
+export const basic = ({headers}) => Buffer.from(headers.authorization?.replace(/^Basic /, '') ?? '', 'base64').toString();
+
+/** @type {Record<string, Vendor>} */
+export const vendors = {
+  stripe: {
+    token: bearer,
+    read: ({path, headers, text}) => {
+      const form = new URLSearchParams(text);
+      const key = headers['idempotency-key'];
+      if (path === '/v1/refunds') return {key, refunds: form.get('payment_intent')};
+      return {key, order: form.get('metadata[order]'), card: form.get('payment_method'), cents: Number(form.get('amount'))};
+    },
+    success: (id) => [200, {id, status: 'succeeded'}],
+    decline: [402, {error: {type: 'card_error', code: 'card_declined'}}, {'Stripe-Should-Retry': 'false'}],
+    inProgress: [409, {error: {type: 'idempotency_error', code: 'idempotency_key_in_use'}}, {'Stripe-Should-Retry': 'true'}],
+  },
+  adyen: {
+    token: ({headers}) => headers['x-api-key'],
+    read: ({path, headers, text}) => {
+      const {reference, amount, paymentMethod} = JSON.parse(text);
+      const refunds = path.match(/^\/payments\/(\w+)\/refunds$/)?.[1];
+      return {key: headers['idempotency-key'], order: reference, card: paymentMethod?.storedPaymentMethodId, cents: amount.value, refunds};
+    },
+    success: (id) => id.startsWith('refund') ? [201, {pspReference: id, status: 'received'}] : [200, {pspReference: id, resultCode: 'Authorised'}],
+    decline: [200, {pspReference: 'refused', resultCode: 'Refused', refusalReason: 'Not enough balance'}],
+    inProgress: [422, {status: 422, errorCode: '704', errorType: 'validation'}, {'transient-error': 'true'}],
+  },
+  paypal: {
+    token: bearer,
+    tokenPath: '/v1/oauth2/token',
+    read: ({path, headers, text}) => {
+      const key = headers['paypal-request-id'];
+      const refunds = path.match(/^\/v2\/payments\/captures\/(\w+)\/refund$/)?.[1];
+      if (refunds) return {key, refunds};
+      const {purchase_units: [unit], payment_source: source} = JSON.parse(text);
+      return {key, order: unit.invoice_id, card: source.paypal.vault_id, cents: Math.round(Number(unit.amount.value) * 100)};
+    },
+    success: (id) => [201, id.startsWith('refund') ? {id, status: 'COMPLETED'} :
+      {id: `order_${id}`, status: 'COMPLETED', purchase_units: [{payments: {captures: [{id, status: 'COMPLETED'}]}}]}],
+    decline: [422, {name: 'UNPROCESSABLE_ENTITY', details: [{issue: 'INSTRUMENT_DECLINED'}]}],
+    inProgress: [422, {name: 'UNPROCESSABLE_ENTITY', details: [{issue: 'ORDER_COMPLETION_IN_PROGRESS'}]}],
+  },
+  square: {
+    token: bearer,
+    read: ({text}) => {
+      const body = JSON.parse(text);
+      return {key: body.idempotency_key, order: body.reference_id, card: body.source_id, cents: body.amount_money.amount, refunds: body.payment_id};
+    },
+    success: (id) => [200, {[id.startsWith('refund') ? 'refund' : 'payment']: {id, status: 'COMPLETED'}}],
+    decline: [400, {errors: [{category: 'PAYMENT_METHOD_ERROR', code: 'GENERIC_DECLINE'}]}],
+  },
+  mailgun: {
+    token: (request) => basic(request).replace(/^api:/, ''),
+    user: 'api',
+    read: ({text}) => {
+      const form = new URLSearchParams(text);
+      if (form.getAll('to').length !== 2) throw new Error(`the mail lacks a recipient: ${text}`);
+      return {order: form.get('subject')};
+    },
+    success: (id) => [200, {id, message: 'Queued. Thank you.'}],
+  },
+};
