@@ -16,14 +16,15 @@ struct Mailbox::Letters {
   std::deque<Msg> all;
 };
 
-Mailbox::Mailbox(const Connection& connection)
-    : connection_(connection), address_(connection.new_inbox()), letters_(std::make_shared<Letters>()) {
-  auto share = std::make_unique<std::shared_ptr<Letters>>(letters_);
-  subscription_ = connection.subscribe(address_, on_message, share.get());
-  auto* raw = subscription_.get();
-  check(natsSubscription_SetOnCompleteCB(raw, on_complete, share.get()), "set a handler");
-  static_cast<void>(share.release());                                                // on_complete has it
-  check(natsSubscription_SetPendingLimits(raw, -1, -1), "remove the pending limits");  // what is asked for bounds it
+Mailbox::Mailbox(const Connection& connection, const std::vector<std::string>& subjects)
+    : connection_(connection), address_(subjects.at(0)), letters_(std::make_shared<Letters>()) {
+  for (const auto& subject : subjects) {
+    auto share = std::make_unique<std::shared_ptr<Letters>>(letters_);
+    auto* raw = subscriptions_.emplace_back(connection.subscribe(subject, on_message, share.get())).get();
+    check(natsSubscription_SetOnCompleteCB(raw, on_complete, share.get()), "set a handler");
+    static_cast<void>(share.release());                                                  // on_complete has it
+    check(natsSubscription_SetPendingLimits(raw, -1, -1), "remove the pending limits");  // what is asked for bounds it
+  }
 }
 
 Msg Mailbox::next(std::chrono::milliseconds longest) {

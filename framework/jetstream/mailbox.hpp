@@ -6,6 +6,7 @@
 #include <chrono>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace quadrille::jetstream {
 
@@ -16,7 +17,9 @@ inline constexpr std::chrono::milliseconds between_looks_at_refusals{50};
 /// clock: where that is set back by a day meanwhile, and no answer comes, a day later.
 class Mailbox {
  public:
-  explicit Mailbox(const Connection& connection);
+  explicit Mailbox(const Connection& connection) : Mailbox(connection, {connection.new_inbox()}) {}
+  /// Subscribes to these subjects instead. The first one is its address.
+  Mailbox(const Connection& connection, const std::vector<std::string>& subjects);
 
   [[nodiscard]] const std::string& address() const { return address_; }
   /// The next message; null where none comes in time. Throws Error(stop) where the server lets nothing come here.
@@ -31,8 +34,8 @@ class Mailbox {
 
   const Connection& connection_;
   const std::string address_;
-  std::shared_ptr<Letters> letters_;  ///< the subscription has a share: it may bring something until it is complete
-  SafeSubscription subscription_;
+  std::shared_ptr<Letters> letters_;  ///< each subscription has a share: it may bring something until it is complete
+  std::vector<SafeSubscription> subscriptions_;
 };
 
 }  // namespace quadrille::jetstream

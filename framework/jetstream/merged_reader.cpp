@@ -1,6 +1,7 @@
 #include "jetstream/merged_reader.hpp"
 
 #include "jetstream/stream_follower.hpp"
+#include "jetstream/subject_tap.hpp"
 #include "quadrille/error.hpp"
 
 #include <algorithm>
@@ -13,8 +14,8 @@ namespace {
 /// A position in one stream. Requests for single messages are always safe and exact; a consumer only adds speed.
 class StreamCursor {
  public:
-  StreamCursor(const JetStreamSettings& settings, const std::string& name, const MergedRange& range)
-      : name_(name), follower_(settings, name, ""), follow_(range.follow) {
+  StreamCursor(const std::shared_ptr<Connection>& connection, const std::string& name, const MergedRange& range)
+      : name_(name), follower_(connection, name), follow_(range.follow) {
     const auto state = follower_.look();
     if (!state)
       throw Error(Disposition::retry, "stream " + name + ": no response; check the server, and that this NATS user " +
@@ -31,8 +32,12 @@ class StreamCursor {
     } catch (const Error&) {
       consumes_ = false;  // for lack of a permission, or at the account's limit
     }
-    if (follow_ && !consumes_)
-      settings.warn("stream " + name + " is polled without a consumer; messages that are removed at once are missed");
+    if (!follow_ || consumes_) return;
+    if (state_.tolerates_readers || state_.subjects.empty())
+      connection->settings().warn("stream " + name +
+                                  " is polled without a consumer; messages that are removed at once are missed");
+    else
+      tap_.emplace(*connection, state_.subjects);
   }
   StreamCursor(const StreamCursor&) = delete;
   StreamCursor& operator=(const StreamCursor&) = delete;
@@ -43,18 +48,22 @@ class StreamCursor {
 
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] bool finished() const { return !follow_ && !head_ && next_ >= end_; }
-  void pop() { head_.reset(); }
+  void pop() { (tapped_ ? tapped_ : head_).reset(); }
 
   /// Null if there is no message now.
   [[nodiscard]] const Delivery* peek() {
-    if (!head_) {
+    while (!tapped_) {
       try {
-        advance();
+        if (!head_) advance();
       } catch (const Error& error) {
         if (!follow_ || error.disposition() != Disposition::retry) throw;
       }
+      if (!tap_ || (head_ && head_->sequence < end_)) return head_ ? &*head_ : nullptr;
+      const bool has_stored = head_.has_value();
+      tapped_ = tap_->merge(head_);
+      if (!has_stored) break;
     }
-    return head_ ? &*head_ : nullptr;
+    return tapped_ ? &*tapped_ : nullptr;
   }
 
   static constexpr std::chrono::milliseconds poll_interval{50};
@@ -104,6 +113,8 @@ class StreamCursor {
   std::uint64_t end_ = 1;  ///< after the last wanted message that was stored at the start
   std::optional<Delivery> pushed_;
   std::optional<Delivery> head_;
+  std::optional<SubjectTap> tap_;
+  std::optional<Delivery> tapped_;  ///< comes before `head_`
   std::chrono::steady_clock::time_point next_poll_;
 };
 
@@ -112,9 +123,10 @@ class StreamCursor {
 void read_merged(const JetStreamSettings& settings, const MergedRange& range,
                  const std::function<bool(const std::string&, const Delivery&)>& take,
                  const std::function<void()>& idle) {
+  const auto connection = std::make_shared<Connection>(settings, "read", true);
   std::list<StreamCursor> cursors;
   for (const auto& name : range.streams)
-    if (cursors.emplace_back(settings, name, range).finished()) cursors.pop_back();
+    if (cursors.emplace_back(connection, name, range).finished()) cursors.pop_back();
   for (;;) {
     StreamCursor* source = nullptr;
     const Delivery* oldest = nullptr;

@@ -18,7 +18,7 @@ struct MergedRange {
 };
 
 /// Passes the messages of any streams in the order of their storage times, until `take` returns false. It removes no
-/// message, whatever the retention policy. `idle` is called whenever a follower has caught up.
+/// message, whatever the retention policy, and uses one connection. `idle` is called whenever a follower has caught up.
 /// Throws Error if a stream cannot be read completely.
 void read_merged(const JetStreamSettings& settings, const MergedRange& range,
                  const std::function<bool(const std::string& stream, const Delivery&)>& take,

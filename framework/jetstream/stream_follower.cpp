@@ -38,14 +38,16 @@ struct StreamFollower::Parts {
       : settings(given),
         stream(std::move(stream_name)),
         filter(std::move(subject_filter)),
-        connection(std::make_unique<Connection>(settings, "read", true)) {}
+        connection(std::make_shared<Connection>(settings, "read", true)) {}
+  Parts(std::shared_ptr<Connection> shared, std::string stream_name)
+      : settings(shared->settings()), stream(std::move(stream_name)), connection(std::move(shared)) {}
 
   void subscribe() {
     // On the old connection, the server's answer would queue behind everything that it has sent ahead.
     const bool reconnect = consumer || natsConnection_IsClosed(connection->get());
     consumer.reset();
     newer_than_last_read = false;
-    if (reconnect) connection = std::make_unique<Connection>(settings, "read", true);
+    if (reconnect && connection.use_count() == 1) connection = std::make_shared<Connection>(settings, "read", true);
     consumer.emplace(*connection, stream, filter, last_time && next > 1 ? next - 1 : next);
   }
 
@@ -150,7 +152,7 @@ struct StreamFollower::Parts {
   const JetStreamSettings settings;
   const std::string stream;
   const std::string filter;
-  std::unique_ptr<Connection> connection;
+  std::shared_ptr<Connection> connection;
   std::optional<PushConsumer> consumer;
   std::chrono::seconds tolerated_silence = shortest_silence;
   Clock::time_point next_attempt;
@@ -167,6 +169,9 @@ struct StreamFollower::Parts {
 StreamFollower::StreamFollower(const JetStreamSettings& settings, std::string stream, std::string filter)
     : parts_(std::make_unique<Parts>(settings, std::move(stream), std::move(filter))) {}
 
+StreamFollower::StreamFollower(std::shared_ptr<Connection> connection, std::string stream)
+    : parts_(std::make_unique<Parts>(std::move(connection), std::move(stream))) {}
+
 StreamFollower::~StreamFollower() = default;
 
 std::optional<StreamFollower::State> StreamFollower::look() const {
@@ -179,7 +184,8 @@ std::optional<StreamFollower::State> StreamFollower::look() const {
   const bool has_room = limit <= 0 || limit - state.value("consumer_count", 0) >= 10;
   return State{info->value("created", ""), state.value("first_seq", std::uint64_t{0}),
                state.value("last_seq", std::uint64_t{0}), uncopied, is_replicated(*info),
-               info->value("/config/retention"_json_pointer, "limits") == "limits" && has_room};
+               info->value("/config/retention"_json_pointer, "limits") == "limits" && has_room,
+               info->value("/config/subjects"_json_pointer, std::vector<std::string>())};
 }
 
 std::optional<std::uint64_t> StreamFollower::count_matching() const {

@@ -15,6 +15,8 @@
 
 namespace quadrille::jetstream {
 
+class Connection;
+
 inline constexpr const char* no_system_text =
     "this NATS server has no Quadrille system; check the URL and the account, or run `quadrille deploy` (`quadrille "
     "recover` after a loss of data). `quadrille replay` and `quadrille graph` also read the streams of other software";
@@ -25,6 +27,8 @@ class StreamFollower {
  public:
   /// Throws Error(stop) that names the server, without its password, when it cannot be reached.
   StreamFollower(const JetStreamSettings& settings, std::string stream, std::string filter);
+  /// Reads all subjects over a connection that other followers use too.
+  StreamFollower(std::shared_ptr<Connection> connection, std::string stream);
   ~StreamFollower();
   StreamFollower(const StreamFollower&) = delete;
   StreamFollower& operator=(const StreamFollower&) = delete;
@@ -36,6 +40,7 @@ class StreamFollower {
     std::uint64_t uncopied = 0;  ///< messages of its source streams that it does not have yet
     bool replicated = false;
     bool tolerates_readers = true;  ///< one more consumer neither removes messages nor takes a limited place
+    std::vector<std::string> subjects = {};  ///< that it takes from publishers
   };
   /// What the server says of the stream; nothing when it does not answer. Throws Error(stop) where there is no such
   /// stream.
