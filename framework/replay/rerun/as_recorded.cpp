@@ -130,6 +130,7 @@ class AsRecorded {
   Did attempt(const PlannedRun& run, const std::vector<Event>& recorded, TimePoint at, bool only_if_silent) {
     auto watch = watch_for(part_, plan_, run, recorded);
     watch.has_diverged = has_diverged_;
+    watch.makes_up_answers = header_.for_test() && !keeps_events_;
     return bench_.run(run, std::move(watch), at, only_if_silent);
   }
 

@@ -91,6 +91,10 @@ const ReplayedStep::Effect* ReplayedStep::answer_sql(const Effect& sql, const Ef
                       !(tables_.can_run() && is_schema_error(recorded->sqlstate()));  // a migration may repair it
   if (stands && may_be_stale)
     watch_.effects.note_unchecked("whether a changed write affects a later query on another table");
+  // The recording does not say which migrations it had, so a new one looks like rows that other sagas have left.
+  if (stands && tables_.is_unlike(recorded))
+    watch_.effects.note_unchecked("whether a migration changes the result of `" + to_text(statement) +
+                                  "`; the scratch database answers differently, and the recorded result is used");
   if (!stands) tables_.note_changed(sql);
   try {
     if (!stands && is_query)
@@ -132,7 +136,8 @@ void ReplayedStep::perform(Effect& effect, const Execute& execute) const {
     effect.clear_redacted_argument();
   }
   performed = effect;
-  performed.set_redacted_result(is_call && answer == nullptr);  // the step derives it from its recorded outcome
+  // Without an answer, the step derives it from its recorded outcome.
+  performed.set_redacted_result(is_call && answer == nullptr && !std::exchange(watch_.has_made_up_answer, false));
   if (effect.exception() != Effect::NONE) throw_recorded(effect);
 }
 

@@ -41,6 +41,8 @@ struct Watch {
   bool had_event_to_undo = false;  ///< so the recorded effects are not those of an early compensation
   TimePoint::duration time_offset{};  ///< of Step::now() from the clock of a variation
   bool stopped_at_new_query = false;
+  bool makes_up_answers = false;    ///< a new call gets an empty answer, because a test is to expect that call
+  bool has_made_up_answer = false;  ///< for the call that is being performed
 
   /// Ends the step, which needs `what`. Its result no longer counts, even if it catches the exception.
   void stop(const std::string& what);

@@ -29,6 +29,11 @@ TEST_F(ToTest, GeneratedTestsAnswerSqlAndOutsideCallsFromTheRecording) {
     expect_answer(generate(name, participant), 0);
     source += replaced(content(at(name + ".cpp")), {{"namespace {", "namespace " + name + " {"}});
   }
+  expect_answer(cli({"case", "to-test", at("Healthy"), "--participant", "shipping=" + program("mutant"), "--accept",
+                     "--test", "NewCall", "-o", at("NewCall.cpp")},
+                    {{"MUTANT", "shipping"}, {"MUTATION", "second-call"}}),
+                0, {"the answer to a new call"});
+  source += replaced(content(at("NewCall.cpp")), {{"namespace {", "namespace accepted {"}});
   source += replaced(content(at("Healthy.cpp")),
                      {{"namespace {", "namespace edited {"}, {"Healthy", "Unanswered"}, {R"(.outside("0.1"))", ""}});
   source +=
@@ -36,10 +41,11 @@ TEST_F(ToTest, GeneratedTestsAnswerSqlAndOutsideCallsFromTheRecording) {
                {{"namespace {", "namespace corrected {"}, {"Healthy", "Corrected"}, {R"("1900"})", R"("1999"})"}});
   expect_answer(
       run({"sh", "-c", compile_command(write("all.cpp", source) + " " + QUADRILLE_MUTANT_OBJECTS, at("all"))}), 0);
-  expect_answer(
-      run({at("all")}), 1,
-      {"OK ] PaymentCase.Healthy", "OK ] ShippingCase.Redacted", "FAILED  ] PaymentCase.Corrected",
-       "but it did:", "the recorded call was not answered", "no answer for the outside call 'score private-row"});
+  expect_answer(run({at("all")}), 1,
+                {"OK ] PaymentCase.Healthy", "OK ] ShippingCase.Redacted", "FAILED  ] PaymentCase.Corrected",
+                 "but it did:", "the recorded call was not answered",
+                 "no answer for the outside call 'score private-row", "FAILED  ] ShippingCase.NewCall"});
+  expect_answer(run({at("all"), "--gtest_filter=*NewCall"}, {{"MUTATION", "second-call"}}), 0, {"PASSED  ] 1 test"});
 }
 
 }  // namespace

@@ -25,7 +25,7 @@ TEST_F(WhatIf, StepThatWasNotRunDoesNotCountAsTheSame) {
 
 TEST_F(WhatIf, ProgramWithoutAStepInAnySagaDoesNotPass) {
   expect_answer(tool({"case", "what-if", "--file", recording_, "--participant", program("order")}), 2,
-                {"0 the same", "1 not compared"});
+                {"0 the same", "1 not compared", "nothing was compared"});
 }
 
 }  // namespace

@@ -261,7 +261,7 @@ void add_what_if(CLI::App& cases, int& exit_code) {
       for (auto& rerun : cases::rerun(programs, std::exchange(batch, {})))
         for (auto& [program, report] : rerun.reports) {
           if (report.could_not().empty()) report.set_could_not(cases::why_incomplete(rerun.saga, report));
-          tallies[program].add(report);
+          tallies[program].add(rerun.saga, report);
         }
     };
     const auto add = [&](const Case& one) {
@@ -282,7 +282,9 @@ void add_what_if(CLI::App& cases, int& exit_code) {
       if (options->began.is_open() || began_in(options->began, one)) add(one);
     });
     flush();
-    for (const auto& tally : tallies) {
+    std::multimap<std::size_t, const cases::Tally&> causes_first;
+    for (const auto& tally : tallies) causes_first.emplace(tally.distance_from_cause(), tally);
+    for (const auto& [distance, tally] : causes_first) {
       if (tally.sagas() == 0)
         throw std::runtime_error("case what-if: no saga " +
                                  std::string(options->began.is_open() ? "was found" : "started in that time") +
@@ -291,6 +293,8 @@ void add_what_if(CLI::App& cases, int& exit_code) {
       exit_code = std::max(exit_code, tally.is_partial() ? 2 : tally.has_findings() ? 1 : 0);
       if (options->strict && (unread > 0 || !tally.is_fully_checked())) exit_code = 2;
     }
+    if (std::ranges::none_of(tallies, &cases::Tally::had_work))
+      throw std::runtime_error("case what-if: no participant finished a step in these sagas, so nothing was compared");
   });
 }
 

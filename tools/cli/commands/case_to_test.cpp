@@ -37,6 +37,20 @@ std::string name_in_project(const ToTestOptions& options) {
   return name;
 }
 
+/// A test has only its own saga, so it lacks whatever earlier sagas have left in tables and counted resources.
+std::string why_not_reproduced(const casefile::v1::Run& step, bool accepts) {
+  if (!step.unlike_scratch().empty())
+    return "the migrations lack rows that `" + step.unlike_scratch(0) +
+           "` saw, which an earlier saga may have left; the test marks where to add them";
+  for (const auto& wanted : step.wanted())
+    if (!wanted.granted())
+      return "it only assumes that there is too little of " + wanted.resource() +
+             "; if an earlier saga should have given some back, test that saga";
+  const bool differs = step.verdict() == casefile::v1::DIFFERENT || step.verdict() == casefile::v1::NEW_ERROR;
+  return differs && !accepts ? "this program does something else, so the test fails; `quadrille case run` shows how"
+                             : "";
+}
+
 cases::TestSource test_of(const ToTestOptions& options, const casefile::v1::Case& one, const cases::Program& program,
                           const casefile::v1::Report& report, int& changes) {
   if (options.accepts && report.service_class().empty())
@@ -69,9 +83,10 @@ cases::TestSource test_of(const ToTestOptions& options, const casefile::v1::Case
     for (const auto& reason : step.unchecked())
       if (options.accepts)
         std::cerr << terminal::printable("warning: not checked in " + step.step() + ": " + reason) << "\n";
-  if (std::ranges::any_of(report.run(), [](const auto& step) { return !step.unlike_scratch().empty(); }))
-    std::cerr << "warning: the migrations of " << program.participant
-              << " lack rows that the saga saw; the test marks where to add them\n";
+  for (const auto& step : report.run())
+    if (const auto why = why_not_reproduced(step, options.accepts); !why.empty())
+      std::cerr << terminal::printable("warning: the test does not reproduce " + step.step() + " as recorded: " + why)
+                << "\n";
   return test;
 }
 

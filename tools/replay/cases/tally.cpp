@@ -50,6 +50,22 @@ std::string missing_data(const Run& run) {
   return run.step() + ": the recording lacks " + data.substr(0, data.find(" with the key "));
 }
 
+/// The number of new, changed and dropped events among the causes of a run.
+std::size_t changed_causes(const casefile::v1::Case& saga, const Run& run) {
+  const auto& header = saga.header();
+  std::set<std::string> changed(header.dropped_event().begin(), header.dropped_event().end());
+  std::map<std::string, std::string> causes;
+  for (const auto& event : saga.event()) causes[event.id()] = event.causation_id();
+  for (const auto& event : header.carried_event()) {
+    causes[event.id()] = event.causation_id();
+    changed.insert(event.id());
+  }
+  std::size_t count = 0;
+  for (auto link = causes.extract(run.cause_id()); link; link = causes.extract(link.mapped()))
+    count += changed.count(link.key());
+  return count;
+}
+
 }  // namespace
 
 std::string why_incomplete(const casefile::v1::Case& one, const Report& report) {
@@ -67,11 +83,12 @@ std::string why_incomplete(const casefile::v1::Case& one, const Report& report) 
   return {};
 }
 
-void Tally::add(const Report& report) {
+void Tally::add(const casefile::v1::Case& saga, const Report& report) {
   ++sagas_;
   const auto count = [&](Change& change, const Run& run = Run::default_instance()) {
     if (change.sagas++ == 0)
-      change = {1, report.saga_id(), report.key(), {run.difference().begin(), run.difference().end()}};
+      change = {1, report.saga_id(), report.key(), {run.difference().begin(), run.difference().end()},
+                changed_causes(saga, run)};
   };
   if (!report.could_not().empty()) {
     ++could_not_;
@@ -96,6 +113,12 @@ void Tally::add(const Report& report) {
   } else if (std::ranges::count(report.run(), casefile::v1::SAME, &Run::verdict) == 0) {
     ++not_compared_;
   }
+}
+
+std::size_t Tally::distance_from_cause() const {
+  std::size_t distance = SIZE_MAX;
+  for (const auto& [what, change] : changes_) distance = std::min(distance, change.distance);
+  return distance;
 }
 
 std::vector<std::string> Tally::unexercised() const {
@@ -126,7 +149,9 @@ std::string Tally::as_text() const {
                                       {"\ncould not be checked:\n", &missing_},
                                       {"\ncould not be run:\n", &reasons_}}) {
     if (!groups->empty()) text += title;
-    for (const auto& [what, change] : *groups) {
+    std::vector<std::pair<std::string, Change>> causes_first(groups->begin(), groups->end());
+    std::ranges::stable_sort(causes_first, {}, [](const auto& entry) { return entry.second.distance; });
+    for (const auto& [what, change] : causes_first) {
       text += "  " + std::to_string(change.sagas) + " x  " + (groups == &changes_ ? first_line(what) : what) +
               ", first in " + casefile::saga_name(change.key, change.first) + "\n";
       for (const auto& line : change.difference) text += "         " + line + "\n";

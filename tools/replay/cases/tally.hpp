@@ -19,15 +19,17 @@ class Tally {
   /// `most`: so many of the sagas that differ are kept to be told in full.
   Tally(std::string participant, std::size_t most) : participant_(std::move(participant)), most_(most) {}
 
-  void add(const casefile::v1::Report& report);
+  /// `saga` has the changed events of the rerun.
+  void add(const casefile::v1::Case& saga, const casefile::v1::Report& report);
 
   [[nodiscard]] bool has_findings() const { return differ_ > 0; }
   [[nodiscard]] std::size_t sagas() const { return sagas_; }
   [[nodiscard]] bool is_fully_checked() const { return unchecked_.empty() && missing_.empty(); }
-  /// Some could not be run, none was compared, or missing data leaves open whether any differs.
-  [[nodiscard]] bool is_partial() const {
-    return could_not_ > 0 || not_compared_ == sagas_ || (inconclusive_ > 0 && differ_ == 0);
-  }
+  [[nodiscard]] bool had_work() const { return not_compared_ < sagas_; }
+  /// Some could not be run, or missing data leaves open whether any differs.
+  [[nodiscard]] bool is_partial() const { return could_not_ > 0 || (inconclusive_ > 0 && differ_ == 0); }
+  /// The fewest changed events that lead to one of its changes: 0 for a first cause, and SIZE_MAX without a change.
+  [[nodiscard]] std::size_t distance_from_cause() const;
   /// Counts, which outcomes change how often, and the first sagas that differ in full.
   [[nodiscard]] std::string as_text() const;
   [[nodiscard]] std::string as_json() const;
@@ -38,6 +40,7 @@ class Tally {
     std::string first;  ///< saga
     std::string key;
     std::vector<std::string> difference;  ///< in that saga
+    std::size_t distance = 0;             ///< the number of changed events that lead to it there
   };
   [[nodiscard]] std::size_t same() const { return sagas_ - differ_ - could_not_ - not_compared_ - inconclusive_; }
   [[nodiscard]] std::vector<std::string> unexercised() const;

@@ -85,7 +85,9 @@ class TestWriter {
                                  " needs SQL rows or outside answers that were redacted from the case; add "
                                  "--with-personal-data to the command that reads the saga");
       if (accepts_) {
-        accept(*run);
+        const bool needs_answer = run->stopped() && !run->assumed().empty();
+        if (!needs_answer) accept(*run);
+        unfinished |= needs_answer;
         continue;
       }
       unfinished |= !run->recorded_error().empty() || run->verdict() == casefile::v1::IN_FLIGHT;
