@@ -4,4 +4,4 @@ quadrille_library(replay
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::casefile quadrille::contract quadrille::core quadrille::history quadrille::options protobuf::libprotobuf
        nlohmann_json::nlohmann_json
-  PRIVATE quadrille::terminal)
+  PRIVATE quadrille::runtime quadrille::terminal)

@@ -52,6 +52,7 @@ class SagaDescriber {
       for (const auto& state : report.state()) rerun_states_[key_of(state)] = &state;
     for (const auto& record : header_.step_record())
       if (record.has_edited_payload()) edits_[{record.participant(), record.cause_id()}] = record.edited_payload();
+    cancellation_ = find_cancellation();
   }
 
   [[nodiscard]] Json describe() const {
@@ -209,7 +210,45 @@ class SagaDescriber {
                           {"effects", reveals_ && !failure.has_unobserved_step() ? effects_json(failure) : Json()}});
     }
     step["attempts"] = std::move(attempts);
-    if (reveals_ && step["status"] == "failing") step["error"] = run.failures.back()->error();
+    if (step["status"] == "failing") step["error"] = reveals_ ? run.failures.back()->error() : masked_error(run);
+  }
+
+  /// Empty if the step may have seen events of other sagas, whose personal values are not known here.
+  [[nodiscard]] std::string masked_error(const StepRun& run) const {
+    const auto& failure = *run.failures.back();
+    auto error = failure.error();
+    std::uint64_t known_versions = 0;
+    for (const auto& [id, cause] : causes_) {
+      const auto& event = *cause.second;
+      if (event.source != run.participant && id != run.cause_id) continue;
+      if (event.source == run.participant && event.stream.key == run.key) ++known_versions;
+      error = without_personal_values(std::move(error), event, pool_);
+      if (options_.today != nullptr) error = without_personal_values(std::move(error), event, *options_.today);
+    }
+    return failure.has_unobserved_step() || failure.version() <= known_versions ? error : "";
+  }
+
+  /// Follows the causes of a cancelled saga's end back to a refusal, a timer or a later command.
+  [[nodiscard]] const Event* find_cancellation() const {
+    if (parts_.empty() || history::leading_part(parts_).state != history::State::cancelled) return nullptr;
+    const auto end = causes_.find(history::leading_part(parts_).end_event_id);
+    std::size_t later = runs_.size();
+    for (auto at = end; at != causes_.end() && at->second.first < later; at = causes_.find(runs_[later].cause_id)) {
+      later = at->second.first;
+      const auto* step = runs_[later].declared;
+      const auto* type = model_.find_event(at->second.second->type);
+      if (step == nullptr || type == nullptr) continue;
+      if ((type->failure && at != end && step->kind != v1::COMPENSATION) || step->start == contract::Start::timer ||
+          (step->start == contract::Start::command && later > 0))
+        return at->second.second;
+    }
+    return end == causes_.end() ? nullptr : end->second.second;
+  }
+
+  [[nodiscard]] std::string reason_of(const Event& event) const {
+    const auto payload = payload_json(event);
+    const bool has_text = payload.contains("reason") && payload["reason"].is_string() && payload["reason"] != "";
+    return short_name(event.type) + (has_text ? ", " + payload["reason"].get<std::string>() : "");
   }
 
   [[nodiscard]] static const control::v1::StateChange* find_state(const States& states, const StepRun& run) {
@@ -289,10 +328,12 @@ class SagaDescriber {
               {"at", to_rfc3339(run.at)},
               {"error", ""},
               {"trigger", trigger_json(run)},
-              {"ends", ""}};
+              {"ends", ""},
+              {"cancels", ""}};
     auto events = Json::array();
     for (const auto& event : run.events) {
       events.push_back(event_json(event));
+      if (&event == cancellation_) step["cancels"] = reason_of(event);
       for (const auto& part : parts_)
         if (part.end_event_id == event.id) step["ends"] = history::name_of(part.state);
     }
@@ -315,6 +356,7 @@ class SagaDescriber {
   std::vector<history::Standing> parts_;
   std::vector<std::string> ids_;
   std::map<std::string, std::pair<std::size_t, const Event*>> causes_;  ///< by event id, with the index of its run
+  const Event* cancellation_ = nullptr;
   States states_;
   States rerun_states_;
   std::map<std::pair<std::string, std::string>, std::string> edits_;

@@ -2,6 +2,9 @@
 
 #include "contract/personal.hpp"
 #include "replay/decode.hpp"
+#include "runtime/steps/personal_text.hpp"
+
+#include <google/protobuf/dynamic_message.h>
 
 namespace quadrille::replay {
 namespace {
@@ -52,6 +55,15 @@ Json content_of(const Event& event, const google::protobuf::DescriptorPool& pool
   auto content = decode(event, pool);
   if (!personal) hide_personal(content, event.type, pool);
   return content;
+}
+
+std::string without_personal_values(std::string text, const Event& event,
+                                    const google::protobuf::DescriptorPool& pool) {
+  const auto* type = pool.FindMessageTypeByName(event.type);
+  if (type == nullptr) return {};
+  google::protobuf::DynamicMessageFactory factory;
+  const std::unique_ptr<google::protobuf::Message> message(factory.GetPrototype(type)->New());
+  return message->ParseFromString(event.payload) ? runtime::without_personal(std::move(text), *message) : "";
 }
 
 }  // namespace quadrille::replay

@@ -16,6 +16,10 @@ void hide_personal(nlohmann::ordered_json& payload, const std::string& type,
                    const google::protobuf::DescriptorPool& pool,
                    const google::protobuf::DescriptorPool* today = nullptr);
 
+/// The text with "(personal)" in place of the event's personal values. Empty if the event cannot be decoded.
+[[nodiscard]] std::string without_personal_values(std::string text, const Event& event,
+                                                  const google::protobuf::DescriptorPool& pool);
+
 /// decode(), without what is personal unless `personal`.
 [[nodiscard]] nlohmann::ordered_json content_of(const Event& event, const google::protobuf::DescriptorPool& pool,
                                                 bool personal);

@@ -95,6 +95,8 @@ std::string step_details(const Described& step) {
     text += fact_line("attempt " + plain_text(attempt["number"]) + " failed at " + plain_text(attempt["at"]) +
                       (attempt["error"].is_null() ? "" : ": " + plain_text(attempt["error"]))) +
             effects_text(attempt["effects"], "  ");
+  if (step["status"] == "failing" && step["attempts"].back()["error"].is_null() && step["error"] != "")
+    text += fact_line("last error: " + plain_text(step["error"]));
   for (const auto& notice : step["notices"]) text += fact_line(plain_text(notice["text"]));
   text += effects_text(step["effects"], "");
   if (step["truncated"].get<bool>()) text += fact_line("later effects exceeded the size of a step record");

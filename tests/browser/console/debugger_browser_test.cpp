@@ -134,8 +134,8 @@ TEST_F(SagaDebugger, ShowsTheCauseOfEachPlantedBugWithinThreeClicks) {
   EXPECT_EQ(
       browser_.evaluate("import('/console/lanes.js').then(({timeScale}) => { const times = [0, 3e3, 9e8, 9e8 + 2e3]; "
                         "return times.map(timeScale(times).percent).map(Math.round).join(' '); })"),
-      "0 50 67 100")
-      << "a timeout leaves room for the race after it";
+      "0 25 83 100")
+      << "a timeout gets the most room, but leaves some for the race after it";
 
   find("sql-1043");
   await_on_screen(".attempts .threw", "INSERT INTO receipts (order_id, pieces) VALUES ($1, $2)$1 = sql-1043, $2 = 0");
@@ -219,6 +219,33 @@ TEST_F(SagaDebugger, MovesByKeysSliderAndAddressAndSaysWhatIsMissing) {
   EXPECT_THAT(browser_.complaints(), IsEmpty());
 }
 
+TEST_F(SagaDebugger, ShowsTheErrorOfARetryingStepUntilItIsRepaired) {
+  system_.break_the_card_network("the card network is away");
+  system_.place(1);
+  ASSERT_TRUE(system_.await_sagas("STUCK", 1));
+  // The page of the same saga before its step was reported as stuck.
+  const auto id = saga_of("o-0");
+  browser_.open(system_.url() + "#/saga/" + id);
+  browser_.await(select(".drawing .node.stuck"));
+  EXPECT_EQ(browser_.evaluate(R"js((async () => {
+    const {SagaDebugger} = await import('/console/debugger.js');
+    const saga = await (await fetch('api/steps/)js" +
+                              id + R"js(')).json();
+    const svg = document.querySelector('.path svg').cloneNode(true);
+    svg.querySelector('.node.stuck').classList.remove('stuck');
+    const view = new SagaDebugger(() => document.createElement('p'));
+    const show = (status, error) => {
+      Object.assign(saga.steps.at(-1), {status, error});
+      view.show(saga);
+      return svg.querySelectorAll('.node.stuck').length + ' ' + view.root.querySelector('.attempts .error')?.textContent;
+    };
+    view.showDiagrams([svg], []);
+    return show('failing', 'no card for (personal)') + ', ' + show('done', '');
+  })())js"),
+            "1 no card for (personal), 0 undefined");
+  EXPECT_THAT(browser_.complaints(), IsEmpty());
+}
+
 TEST_F(SagaDebugger, KeepsMarkupInPayloadsAndStateAsText) {
   const std::string markup = "</script><img src=x onerror=window.hacked=1><!--<script>window.hacked=1</script>";
   httplib::Client edge("http://" + system_.system().http("order"));
@@ -235,6 +262,8 @@ TEST_F(SagaDebugger, KeepsMarkupInPayloadsAndStateAsText) {
       std::chrono::seconds(60)));
   ASSERT_TRUE(system_.await_sagas("CANCELLED", 1));
   const auto expect_text = [&] {
+    await_on_screen(".cancellation", "Cancelled by inventory.Reserve: StockRefused, ");
+    await_text(".inspector h2", "inventory.Reserve");
     click(".timeline [data-step='payment.Authorize']");
     for (const auto* part : {".state", ".trigger", ".events", ".effects"}) await_text(part, markup);
     EXPECT_EQ(text("h1"), "checkout <b>o</b>");

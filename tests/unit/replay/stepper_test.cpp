@@ -9,6 +9,8 @@
 #include "shop/order/v1/order_events.pb.h"
 
 #include <gmock/gmock.h>
+#include <google/protobuf/descriptor.pb.h>
+#include <google/protobuf/text_format.h>
 
 #include <sstream>
 
@@ -94,6 +96,33 @@ TEST(Stepper, ShowsEveryAttemptWithItsEffectsOnlyWithThePermission) {
     EXPECT_THAT(shown, testing::HasSubstr(fact));
   EXPECT_THAT(say("next\n", true, one),
               testing::AllOf(testing::HasSubstr("attempt 2 failed"), testing::Not(testing::HasSubstr("ada"))));
+}
+
+TEST(Stepper, MasksTheErrorOfARetryingStepOrHidesIt) {
+  auto events = small_saga();
+  events.pop_back();
+  google::protobuf::FileDescriptorProto file;
+  ASSERT_TRUE(google::protobuf::TextFormat::ParseFromString(
+      R"(name: "p.proto" message_type { name: "Placed" field {
+           name: "name" number: 1 type: TYPE_STRING options { [quadrille.v1.field] { pii: DIRECT } } } })",
+      &file));
+  google::protobuf::DescriptorPool pool;
+  ASSERT_NE(pool.BuildFile(file), nullptr);
+  events[0].type = "Placed";
+  events[0].payload = std::string("\n\x03") + "ada";
+  auto one = case_with(events);
+  auto& record = *one.mutable_header()->add_step_record();
+  record.set_participant("order");
+  record.set_step("Reject");
+  record.set_cause_id("a");
+  record.set_key("1");
+  record.set_error("no mailbox for ada");
+  const auto step_at = [&](std::uint64_t version) {
+    record.set_version(version);
+    return describe_saga(one, pool, {}, {})["steps"][1];
+  };
+  EXPECT_THAT(step_details(step_at(1)), testing::HasSubstr("last error: no mailbox for (personal)\n"));
+  EXPECT_EQ(step_at(2)["error"], "") << "the step has seen an event whose personal values are unknown";
 }
 
 TEST(Stepper, DoesNotShowAContainerAsRemovedWhenItGetsItsFirstElement) {

@@ -89,12 +89,17 @@ export class SagaDebugger {
   showNotes(notes) { this.#notes.replaceChildren(...notes.map((note) => element('p', {class: 'warn'}, note))); }
 
   /**
-   * Stays at the chosen step. Without one, it goes to the first that fails or differs.
+   * Stays at the chosen step. Without one, it goes to the first that fails or differs, or else to the one that cancelled the saga.
    * @param {Saga} saga
    */
   show(saga) {
     this.#saga = saga;
+    const cancelling = saga.steps.findIndex((step) => step.cancels);
     this.showNotes(saga.notes);
+    if (cancelling >= 0) {
+      const {name, cancels} = saga.steps[cancelling];
+      this.#notes.prepend(element('p', {class: 'cancellation'}, 'Cancelled by ', element('b', {}, name), ': ' + cancels));
+    }
     this.#rows = timelineRows(saga.steps);
     this.#timeline.replaceChildren(...this.#rows);
     const {rows, marks} = lanes(saga.steps, (index) => this.#go(index));
@@ -104,7 +109,7 @@ export class SagaDebugger {
     const chosen = saga.steps.findIndex((step) => step.id === this.#chosen);
     const notable = saga.steps.findIndex((step) => fails(step) || step.rerun?.differs);
     this.#fillScreen();
-    this.#draw(chosen >= 0 ? chosen : Math.max(notable, 0));
+    this.#draw([chosen, notable, cancelling].find((index) => index >= 0) ?? 0);
   }
 
   #fillScreen() { this.root.style.setProperty('--top', this.root.offsetTop + 'px'); }

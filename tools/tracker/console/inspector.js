@@ -68,16 +68,17 @@ function effectsPart({effects, truncated, status}) {
 }
 
 /** @param {Step} step */
-function attemptsPart({attempts}) {
+function attemptsPart({attempts, error: masked}) {
   const last = attempts.at(-1);
   if (!last) return null;
   return part('attempts', last.number === 1 ? '1 failed attempt' : last.number + ' failed attempts',
+      last.error === null && masked ? element('p', {class: 'error'}, masked) : null,
       last.number > attempts.length && aside('The first and the last ' + attempts.length / 2 + ' are shown.'),
       [...attempts].reverse().map(({number, at, running_us: running, error, effects}) =>
           element('details', {'data-key': number + (error === null ? '' : '+'), open: number === last.number && error !== null},
               element('summary', {}, '#' + number + ' at ', timeOf(at), running !== null && ', ran ' + elapsed(running),
                       error !== null && element('span', {class: 'error'}, error)),
-              effects === null ? aside(error === null ? 'Its error and effects are hidden.' : 'Its effects are unknown.') :
+              effects === null ? aside(error === null ? 'Its details are hidden.' : 'Its effects are unknown.') :
               effects.length === 0 ? aside('It had no effects.') : effectList(effects))));
 }
 

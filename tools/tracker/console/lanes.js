@@ -12,6 +12,7 @@ const microsOf = (at) => Date.parse(at) * 1000 + Number((/\.\d{3}(\d{1,3})/.exec
 
 /**
  * A linear scale, except that the longest pauses are cut short. A timeout would otherwise leave one pixel to the rest.
+ * A pause still gets more room than any shorter wait.
  * @param {number[]} moments in microseconds
  * @returns {{percent: (time: number) => number, pauses: {from: number, length: number}[], first: number, last: number}}
  */
@@ -26,8 +27,10 @@ export function timeScale(moments) {
     if (length >= 1e6 && rest > 0 && length > 3 * rest) [count, kept] = [index + 1, rest];
   }
   const pauses = gaps.slice(0, count);
+  const base = Math.max(kept / 5, gaps[count]?.length || 0);
+  const room = (/** @type {number} */ length) => base * (1 + Math.log10(length / base) / 4);
   const shortened = (/** @type {number} */ time) => pauses.reduce(
-      (place, {from, length}) => place - Math.max(0, Math.min(1, (time - from) / length)) * (length - kept / 5), time - first);
+      (place, {from, length}) => place - Math.max(0, Math.min(1, (time - from) / length)) * (length - room(length)), time - first);
   return {percent: (time) => Math.max(0, 100 * shortened(time) / (shortened(last) || 1)), pauses, first, last};
 }
 

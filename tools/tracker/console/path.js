@@ -6,6 +6,8 @@ import {fails} from './steps.js';
 
 /** @type {WeakMap<Element, boolean>} Whether the tracker drew an edge as taken. It also knows a join's other inputs. */
 const drawnAsTaken = new WeakMap();
+/** @type {WeakMap<Element, boolean>} Whether the tracker drew a node as stuck. It draws again when that ends. */
+const drawnAsStuck = new WeakMap();
 
 /**
  * @param {Element} svg
@@ -44,10 +46,12 @@ export function markPath(svg, steps) {
       from = to;
     }
     nearest.set(step.id, nodes.has(step.name) ? step.name : from);
-    if (fails(step)) nodes.get(step.name)?.classList.add('stuck');
   }
+  const failing = new Set(steps.filter(fails).map((step) => step.name));
   const current = nodes.get(nearest.get(steps[steps.length - 1].id) || '');
   for (const [name, node] of nodes) {
+    if (!drawnAsStuck.has(node)) drawnAsStuck.set(node, node.classList.contains('stuck'));
+    node.classList.toggle('stuck', failing.has(name) || drawnAsStuck.get(node) === true);
     setVisited(node, reached.has(name));
     node.classList.toggle('current', node === current);
   }

@@ -28,6 +28,7 @@ import {element} from './dom.js';
  * @property {?number} waiting_us
  * @property {?number} running_us
  * @property {string} ends the saga's state, if this step ends it
+ * @property {string} cancels the reason, if this step is why the saga was cancelled
  * @property {{kind: string, type: string, step: ?string, payload: ?object, edited: boolean}} trigger
  * @property {SagaEvent[]} events
  * @property {?Effect[]} effects null without a step record
