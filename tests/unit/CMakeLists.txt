@@ -71,8 +71,8 @@ quadrille_tests(access_tests IN tools_test
   DEPS quadrille::embedded quadrille::tracker)
 quadrille_tests(asyncapi_tests IN tools_test
   SOURCES asyncapi/asyncapi_connections_test.cpp asyncapi/asyncapi_test.cpp asyncapi/catalog_test.cpp
-          asyncapi/omissions_test.cpp asyncapi/publish_meaning_test.cpp
-  DEPS quadrille::embedded)
+          asyncapi/message_fields_test.cpp asyncapi/mined_saga_test.cpp asyncapi/omissions_test.cpp asyncapi/publish_meaning_test.cpp
+  DEPS quadrille::embedded quadrille::observe nlohmann_json::nlohmann_json)
 
 add_subdirectory(checker)
 add_subdirectory(compile_fail)

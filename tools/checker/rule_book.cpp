@@ -281,13 +281,17 @@ const std::vector<RuleText>& rule_book() {
        "Without a payload schema, the report lacks its fields. Without a trait, binding or server, connections can be "
        "wrong.",
        "Correct the key or the $ref, or refer to a local file."},
-      {"QDR302", "a file that is not read",
-       "If the file was meant to describe a service, that service is missing from the graph.",
-       "Correct the file, or pass only the AsyncAPI documents."},
+      {"QDR302", "a file or stream that is not read",
+       "If it describes a service or carries messages, those are missing from the graph and from the other rules.",
+       "Correct the file or the permissions, or pass only the AsyncAPI documents."},
       {"QDR303", "an assumed connection between AsyncAPI documents",
        "The messages have different names, or a channel has no fixed address, so the documents do not prove the "
        "connection.",
        "Give both messages the same name, and both channels the same address."},
+      {"QDR304", "an observed message whose sender is unknown or guessed",
+       "A cycle through an unknown sender cannot be found. A guess rests on the order of messages and on the names of "
+       "consumers.",
+       "Let the sender set the header Source, or save the observed documents and correct them."},
   };
   return rules;
 }

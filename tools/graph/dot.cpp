@@ -37,6 +37,7 @@ const char* look(Kind kind) {
       {Kind::observer, "shape=ellipse, fillcolor=\"#f2f2f2\""},
       {Kind::done, "shape=doublecircle, fillcolor=\"#bfe3bf\""},
       {Kind::undone, "shape=doublecircle, fillcolor=\"#f2bcbc\""},
+      {Kind::ending, "shape=ellipse, fillcolor=\"#f2f2f2\", peripheries=2"},
       {Kind::message, "shape=note, fillcolor=\"#fff6d6\""},
       {Kind::group, "shape=folder, fillcolor=\"#d5e1f5\""},
       {Kind::outside, "shape=plaintext, style=\"\""}};
@@ -73,7 +74,7 @@ std::string as_dot(const Drawing& drawing) {
             look(node.kind) + "];\n";
   for (const auto& edge : drawing.edges)
     text += "  " + quoted(edge.from) + " -> " + quoted(edge.to) + " [label=" + lines(edge.labels) + look(edge.line) +
-            "];\n";
+            (edge.usual ? ", penwidth=3" : "") + "];\n";
   if (!drawing.caption.empty())
     text += "  graph [label=" + lines(drawing.caption) + ", labelloc=b, fontname=\"sans-serif\", fontsize=11];\n";
   return text + "}\n";

@@ -22,7 +22,8 @@ enum class Kind {
   outside,
   message,
   group,
-  decision  ///< a query that chooses between events
+  decision,  ///< a query that chooses between events
+  ending     ///< of an observed saga, which may be a success or a failure
 };
 
 struct Node {
@@ -33,6 +34,7 @@ struct Node {
   std::string state = {};  ///< style class: visited, unvisited, waiting or stuck; focus, repeat or cyclic
   bool joins = false;      ///< the step needs all of its incoming events
   int row = -1;            ///< nodes of one row stand side by side; -1 leaves the row to the layout
+  std::string frame = {};  ///< nodes with the same one stand together in a frame with this title
 };
 
 enum class Line {
@@ -58,6 +60,7 @@ struct Edge {
   std::string state = {};  ///< style class: visited or unvisited
   std::vector<checker::Graph::Node> events = {};
   Cycle cycle = Cycle::none;
+  bool usual = false;  ///< part of the most frequent path of an observed saga
 };
 
 /// Where a node of a tree hangs.

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cmath>
 #include <map>
 #include <sstream>
 #include <stdexcept>
@@ -79,6 +80,8 @@ void move_part(const Part& part, const Box& place, Layout& layout) {
     thing.y += place.y;
   };
   for (const auto i : part.nodes) move(layout.nodes[i].box);
+  for (auto& lane : layout.lanes)
+    if (std::ranges::count(part.nodes, lane.nodes.front()) > 0) move(lane.box);
   for (const auto i : part.edges) {
     auto& edge = layout.edges[i];
     move(edge.label);
@@ -106,7 +109,7 @@ LayeredGraph::LayeredGraph(const Drawing& drawing)
       sizes_(measure(drawing, Labels::names)),
       straight_(main_path(drawing)) {
   if (shows_services(drawing)) list_loose_ends(drawing, ends_, sizes_);
-  if (drawing.swimlanes) assign_lanes(drawing, sizes_);
+  if (drawing.swimlanes || shows_services(drawing)) assign_lanes(drawing, sizes_);
   parts_ = parts_of(drawing, sizes_, ends_);
   for (std::size_t i = 0; i < ends_.size(); ++i) {
     const auto is_same = [&](std::size_t other) {
@@ -155,6 +158,23 @@ void LayeredGraph::write_lanes(std::ostream& dot) const {
     bottoms += bottom + ";";
   }
   dot << "newrank=true;{rank=source;" << tops << "}{rank=sink;" << bottoms << "}\n";
+}
+
+/// An empty table keeps room for the title.
+void LayeredGraph::write_frames(std::ostream& dot, const Part& part) const {
+  for (std::size_t i = 0; i < sizes_.lanes.size(); ++i) {
+    const auto& frame = sizes_.lanes[i];
+    const auto has = [&](std::size_t node) { return std::ranges::count(frame.nodes, node) > 0; };
+    if (std::ranges::none_of(part.nodes, has)) continue;
+    dot << "subgraph cluster" << i << "{id=l" << i
+        << R"(;labeljust=l;label=<<table border="0" fixedsize="true" width=")"
+        << std::lround(text_width(frame.name, title_size) * 1.15) + 12
+        << R"(" height="14"><tr><td></td></tr></table>>;)";
+    for (const auto node : frame.nodes) dot << "n" << node << ";";
+    for (const auto edge : part.edges)
+      if (has_own_label(edge) && has(ends_[edge].first) && has(ends_[edge].second)) dot << "c" << edge << ";";
+    dot << "}\n";
+  }
 }
 
 /// Also lines up the compensations in a column.
@@ -214,7 +234,10 @@ std::string LayeredGraph::source(const Part& part, const std::vector<int>& layer
   for (const auto i : part.nodes) write_box(dot, 'n', i, sizes_.nodes[i].box);
   for (const auto i : part.edges)
     if (has_own_label(i)) write_box(dot, 'c', i, sizes_.edges[i].label);
-  if (!sizes_.lanes.empty()) write_lanes(dot);
+  if (!sizes_.lanes.empty() && !shows_services(drawing_))
+    write_lanes(dot);
+  else
+    write_frames(dot, part);
   if (has_rows(drawing_)) write_rows(dot);
   write_edges(dot, part, layers);
   return dot.str() + "}\n";
@@ -246,7 +269,9 @@ Box LayeredGraph::read_part(const Part& part, const std::string& json, Layout& l
         read_line(object, top_left, id[0] == 'e' ? layout.edges.at(index) : to_label[index]);
       } else if (id[0] == 'l') {
         const auto corners = read_points(object.at("bb"), top_left);
-        layout.lanes.at(index).box = {corners.at(0).x, 0, corners.at(1).x - corners.at(0).x, size.height};
+        const double top = shows_services(drawing_) ? corners.at(1).y : 0;
+        const double bottom = shows_services(drawing_) ? corners.at(0).y : size.height;
+        layout.lanes.at(index).box = {corners.at(0).x, top, corners.at(1).x - corners.at(0).x, bottom - top};
       } else {
         centre_on(id[0] == 'n' ? layout.nodes.at(index).box : layout.edges.at(index).label,
                   read_points(object.at("pos"), top_left).at(0));

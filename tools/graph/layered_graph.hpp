@@ -25,11 +25,14 @@ class LayeredGraph {
   [[nodiscard]] Layout best_layout(std::span<const std::string> results) const;
 
  private:
-  [[nodiscard]] bool needs_graphviz(const Part& part) const { return !part.edges.empty() || part.nodes.size() > 1; }
+  [[nodiscard]] bool needs_graphviz(const Part& part) const {
+    return !part.edges.empty() || part.nodes.size() > 1 || !drawing_.nodes[part.nodes.front()].frame.empty();
+  }
   [[nodiscard]] bool is_in_row(std::size_t edge) const;
   [[nodiscard]] bool has_own_label(std::size_t edge) const;
   [[nodiscard]] std::string source(const Part& part, const std::vector<int>& layers, bool sideways) const;
   void write_lanes(std::ostream& dot) const;
+  void write_frames(std::ostream& dot, const Part& part) const;
   void write_rows(std::ostream& dot) const;
   void write_edges(std::ostream& dot, const Part& part, const std::vector<int>& layers) const;
   [[nodiscard]] Box read_part(const Part& part, const std::string& json, Layout& layout) const;

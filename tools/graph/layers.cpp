@@ -67,7 +67,11 @@ bool has_rows(const Drawing& drawing) { return !drawing.swimlanes && drawing.nod
 
 std::vector<Part> parts_of(const Drawing& drawing, const Layout& sizes, const EdgeEnds& ends) {
   std::vector<std::size_t> first(drawing.nodes.size());  // the lowest node of each node's part
-  if (!has_rows(drawing) && sizes.lanes.empty()) std::iota(first.begin(), first.end(), std::size_t{0});
+  if (!has_rows(drawing) && (sizes.lanes.empty() || shows_services(drawing))) {
+    std::iota(first.begin(), first.end(), std::size_t{0});
+    for (const auto& frame : sizes.lanes)
+      for (const auto node : frame.nodes) first[node] = frame.nodes.front();
+  }
   for (std::size_t i = 0; i < ends.size(); ++i) {
     const auto low = std::min(first[ends[i].first], first[ends[i].second]);
     const auto high = std::max(first[ends[i].first], first[ends[i].second]);

@@ -21,7 +21,7 @@ struct Part {
 /// Whether the drawing's own rows decide its layers.
 [[nodiscard]] bool has_rows(const Drawing& drawing);
 
-/// The parts that no line connects. Rows and swimlanes hold all nodes together.
+/// The parts that no line connects. Rows and swimlanes hold all nodes together, and a frame its own.
 [[nodiscard]] std::vector<Part> parts_of(const Drawing& drawing, const Layout& sizes, const EdgeEnds& ends);
 
 /// A layer for each node. It only decides which way each line runs; Graphviz chooses the final layers.

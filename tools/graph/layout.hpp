@@ -31,6 +31,7 @@ struct PlacedEdge {
   bool listed = false;
 };
 
+/// The column of a participant, or a frame around some services.
 struct Swimlane {
   std::string name;
   std::vector<std::size_t> nodes;
@@ -46,6 +47,7 @@ struct Layout {
   std::vector<Swimlane> lanes;
   bool downwards = true;  ///< the flow runs from top to bottom
   bool weighted = false;  ///< line widths show the numbers of messages
+  bool counts_loose_ends = false;  ///< listed edges show the number of their messages instead of the names
 };
 
 inline constexpr std::size_t most_nodes = 300;

@@ -15,7 +15,7 @@ constexpr std::size_t max_subtitle_characters = 44;
 
 /// A step's id is PARTICIPANT.STEP. An end joins the lane of a step that leads to it.
 std::string lane_name(const Drawing& drawing, const Node& node) {
-  if (shows_services(drawing)) return {};
+  if (shows_services(drawing)) return node.frame;
   auto id = node.id;
   const auto incoming = std::ranges::find(drawing.edges, id, &Edge::to);
   const bool is_step = node.kind != Kind::message && id.find('.') != std::string::npos;
@@ -32,6 +32,7 @@ void measure_label(PlacedEdge& edge) {
 PlacedEdge measure_edge(const Edge& edge, Labels labels, bool numbered) {
   constexpr std::size_t max_lines = 20;
   PlacedEdge placed;
+  placed.happy = edge.usual;
   if (labels != Labels::none)
     for (const auto& label : edge.labels) placed.lines.push_back(abbreviated(label, max_label_characters));
   else if (numbered)
@@ -84,7 +85,7 @@ void assign_lanes(const Drawing& drawing, Layout& sizes) {
     auto lane = std::ranges::find(sizes.lanes, name, &Swimlane::name);
     if (lane == sizes.lanes.end()) lane = sizes.lanes.insert(lane, {name, {}, {}});
     lane->nodes.push_back(i);
-    if (!node.title.starts_with(name + ".")) continue;
+    if (!node.frame.empty() || !node.title.starts_with(name + ".")) continue;
     auto& placed = sizes.nodes[i];
     placed.title = wrapped(node.title.substr(name.size() + 1));
     placed.box = size_of(node.kind, placed.title, placed.subtitle);
@@ -102,6 +103,11 @@ EdgeEnds edge_ends(const Drawing& drawing) {
 bool is_loose_end(const Node& node) { return node.id == unknown_sender || node.id == unknown_receiver; }
 
 void list_loose_ends(const Drawing& drawing, const EdgeEnds& ends, Layout& sizes) {
+  constexpr std::size_t max_listed = 12;
+  std::size_t messages = 0;
+  for (const auto& edge : drawing.edges) messages += is_loose(edge) ? edge.labels.size() : 0;
+  const bool has_connections = !std::ranges::all_of(drawing.edges, is_loose);
+  sizes.counts_loose_ends = messages > max_listed && has_connections && !is_overview(drawing);
   for (std::size_t i = 0; i < drawing.nodes.size(); ++i) sizes.nodes[i].hidden = is_loose_end(drawing.nodes[i]);
   for (std::size_t i = 0; i < ends.size(); ++i) {
     if (!is_loose(drawing.edges[i])) continue;
@@ -109,6 +115,9 @@ void list_loose_ends(const Drawing& drawing, const EdgeEnds& ends, Layout& sizes
     edge.listed = true;
     edge.lines.insert(edge.lines.begin(),
                       drawing.edges[i].from == unknown_sender ? "from unknown sender" : "to unknown receiver");
+    if (sizes.counts_loose_ends)
+      edge.lines = {std::to_string(drawing.edges[i].labels.size()) + " " + edge.lines.front()};
+    edge.label = {};
     measure_label(edge);
     edge.label.height += 3;
     auto& holder = sizes.nodes[holder_of(drawing, ends, i)];

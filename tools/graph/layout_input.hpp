@@ -16,7 +16,7 @@ enum class Labels { names, none };
 /// A layout with texts and sizes, but without positions.
 [[nodiscard]] Layout measure(const Drawing& drawing, Labels labels);
 
-/// Adds a swimlane for each participant, and drops the participant from the titles of its steps.
+/// Adds a swimlane for each frame or participant, and drops the participant from the titles of its steps.
 void assign_lanes(const Drawing& drawing, Layout& sizes);
 
 /// The indexes of the two nodes of each edge.
@@ -25,7 +25,8 @@ using EdgeEnds = std::vector<std::pair<std::size_t, std::size_t>>;
 
 [[nodiscard]] bool is_loose_end(const Node& node);
 
-/// Turns the edges from an unknown sender and to an unknown receiver into lists, and enlarges the boxes that hold them.
+/// Turns the edges from an unknown sender and to an unknown receiver into lists, or into counts if there are many.
+/// Enlarges the boxes that hold them.
 void list_loose_ends(const Drawing& drawing, const EdgeEnds& ends, Layout& sizes);
 
 /// Moves those lists into their boxes, once the boxes have their places.

@@ -44,7 +44,7 @@ Shape shape(Kind kind) {
       {Kind::retriable, {"(", ")"}},   {Kind::compensation, {"[/", "/]"}}, {Kind::decision, {"{", "}"}},
       {Kind::observer, {"([", "])"}},  {Kind::done, {"((", "))"}},         {Kind::undone, {"((", "))"}},
       {Kind::outside, {"[", "]"}},     {Kind::message, {">", "]"}},        {Kind::group, {"[[", "]]"}},
-      {Kind::query, {"[\\", "/]"}}};
+      {Kind::query, {"[\\", "/]"}}, {Kind::ending, {"([", "])"}}};
   return shapes.at(kind);
 }
 
@@ -72,7 +72,7 @@ std::string as_mermaid(const Drawing& drawing) {
             close + "\n";
   }
   for (const auto& edge : drawing.edges)
-    text += "  " + ids.at(edge.from) + arrow(edge.line) +
+    text += "  " + ids.at(edge.from) + (edge.usual ? " ==>" : arrow(edge.line)) +
             (edge.labels.empty() ? " " : "|" + label(edge.labels) + "| ") + ids.at(edge.to) + "\n";
   if (!drawing.caption.empty()) {
     std::string sentences;

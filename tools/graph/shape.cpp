@@ -26,7 +26,7 @@ double width_of(unsigned char lead) {
 bool is_continuation(char byte) { return (static_cast<unsigned char>(byte) & 0xC0U) == 0x80U; }
 
 /// Where a flow begins or ends.
-bool is_terminal(Kind kind) { return kind == Kind::done || kind == Kind::undone || kind == Kind::outside; }
+bool is_terminal(Kind kind) { return kind == Kind::done || kind == Kind::ending || kind == Kind::undone || kind == Kind::outside; }
 
 }  // namespace
 
@@ -97,6 +97,8 @@ const char* name_of(Kind kind) {
   switch (kind) {
     case Kind::participant:
       return "participant";
+    case Kind::ending:
+      return "ending";
     case Kind::compensatable:
       return "compensatable";
     case Kind::pivot:

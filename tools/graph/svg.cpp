@@ -35,9 +35,10 @@ std::string open_group(const std::string& look, const std::string& data, const s
 
 std::string extra_class(const std::string& name) { return name.empty() ? "" : " " + name; }
 
-std::string draw_lane(const Swimlane& lane) {
+std::string draw_lane(const Swimlane& lane, bool is_column) {
   return open_group("lane", "", lane.name) + path("band", rounded(lane.box, 6)) +
-         text_at(lane.box.middle_x(), 22, lane.name, "title") + "</g>\n";
+         (is_column ? text_at(lane.box.middle_x(), 22, lane.name, "title")
+                    : text_at(lane.box.x + 10, lane.box.y + 19, lane.name, "title start soft")) + "</g>\n";
 }
 
 double pixels(long length_in_tenths) { return static_cast<double>(length_in_tenths) / 10; }
@@ -207,6 +208,7 @@ Legend draw_legend(const Drawing& drawing, const Layout& layout) {
   if (layout.weighted && std::ranges::any_of(drawing.edges, [](const Edge& edge) { return *weight_class(edge) != 0; }))
     add_note("Wider lines carry more messages.");
   if (const auto* note = note_on_labels(drawing, layout)) add_note(note);
+  if (layout.counts_loose_ends) add_note("Messages with an unknown end are counted. The text format names them.");
   if (!drawing.note.empty()) {
     std::istringstream notes(drawing.note);
     for (std::string note; std::getline(notes, note);) add_note(note);
@@ -250,7 +252,7 @@ std::vector<PlacedPiece> paint(const Drawing& drawing, const Layout& layout, Sty
   const bool dense = layout.weighted && drawing.edges.size() > max_opaque_edges;
   text += std::string(dense ? "<g class=\"dense\"" : "<g") + " transform=\"translate(" + number(margin) + " " +
           number(top) + ")\">\n";
-  for (const auto& lane : layout.lanes) text += draw_lane(lane);
+  for (const auto& lane : layout.lanes) text += draw_lane(lane, !shows_services(drawing));
   std::vector<PlacedPiece> picture{paint_markup(text, pieces)};
   picture.reserve(3 * drawing.edges.size() + drawing.nodes.size() + 2);
   // Edges may share the line to their label, so those of cycles are painted last.

@@ -69,7 +69,7 @@ constexpr const char* colour_rules = R"(.drawing .paper{fill:$paper}
 .drawing .pivot .border{fill:$pivot;stroke:$amber}
 .drawing .done .border{fill:$done;stroke:$green}
 .drawing .compensation .border,.drawing .undone .border{fill:$undone;stroke:$red}
-.drawing .observer .border{fill:$grey;stroke:$line}
+.drawing .observer .border,.drawing .ending .border{fill:$grey;stroke:$line}
 .drawing .message .border{fill:$paper;stroke:$line}
 .drawing .group .border{fill:$group}
 .drawing .outside .border{fill:$grey;stroke:$faint}

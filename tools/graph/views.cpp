@@ -31,6 +31,7 @@ std::string finding_title(const std::string& code, bool asyncapi) {
 Views::Views(const checker::Graph& graph, const ViewOptions& options)
     : graph_(graph),
       asyncapi_(options.asyncapi),
+      is_grouping_chosen_(!options.group_by.empty()),
       assumed_(options.assumed),
       cycles_(graph),
       grouping_(group_services(graph.model(), options.domains, options.group_by)),
@@ -88,7 +89,15 @@ Drawing Views::opening(Messages messages) const {
   return services(messages);
 }
 
-Drawing Views::services(Messages messages) const { return finish_services(connections(messages), messages); }
+Drawing Views::services(Messages messages) const {
+  auto drawing = connections(messages);
+  if ((is_grouping_chosen_ || grouping_.by == "domain") && !is_large())
+    for (const auto& group : grouping_.declared)
+      for (auto& node : drawing.nodes)
+        if (group.name != "no " + grouping_.by && std::ranges::count(group.services, node.id) > 0)
+          node.frame = shortened(group.name, 40);
+  return finish_services(std::move(drawing), messages);
+}
 
 Drawing Views::overview() const {
   auto connections = this->connections(Messages::on_edges);

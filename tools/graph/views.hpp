@@ -67,6 +67,7 @@ class Views {
 
   const checker::Graph& graph_;
   bool asyncapi_;
+  bool is_grouping_chosen_;
   std::set<std::pair<std::string, std::string>> assumed_;
   Cycles cycles_;
   Grouping grouping_;

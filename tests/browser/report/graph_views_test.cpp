@@ -85,9 +85,9 @@ TEST_F(GraphViews, GroupIsFoundUnderAnyGroupingAndSharedDomainsComeFirst) {
   EXPECT_THAT(rows({"--view", "group:back"}), UnorderedElementsAre("group:front mail Paid"));
   EXPECT_THAT(rows({"--view", "group:red"}), testing::Contains("web group:blue Clicked"));
   service("back/log", {"Paid"}, {}, "tags: [{name: audit}]");
-  EXPECT_THAT(svg({"--view", "overview"}), HasSubstr(">5 services by domain<"));
+  EXPECT_THAT(svg({"--view", "overview"}), HasSubstr(">system: 5 services by domain<"));
   EXPECT_THAT(svg({"--view", "overview", "--group-by", "name"}),
-              testing::AllOf(HasSubstr(">5 services in alphabetical groups<"), HasSubstr(">names cart to mail<")));
+              testing::AllOf(HasSubstr(" 5 services in alphabetical groups<"), HasSubstr(">names cart to mail<")));
 }
 
 TEST_F(GraphViews, GroupNamesItsNeighboursUnlessItsPictureIsCrowded) {
@@ -274,6 +274,13 @@ TEST_F(GraphViews, EachServiceHasItsOwnLooseEnds) {
     EXPECT_THAT(picture, HasSubstr(">" + name + "</text>"));
 }
 
+TEST_F(GraphViews, ManyLooseEndsAreCounted) {
+  service("a", {"A1", "A2", "A3", "A4", "A5", "A6", "A7"}, {"Done"});
+  service("b", {"Done"}, {"B1", "B2", "B3", "B4", "B5", "B6"});
+  EXPECT_THAT(svg({}), testing::AllOf(HasSubstr(">7 from unknown sender<"), HasSubstr(">6 to unknown receiver<"),
+                                      Not(HasSubstr(">A1<")), HasSubstr(">Done<")));
+}
+
 TEST_F(GraphViews, OneOfSeveralCyclesIsDrawnAlone) {
   service("a", {"B", "C"}, {"A"});
   expect_answer(graph({"--view", "cycle:1"}), 2, {"the services form no cycle"});
@@ -296,7 +303,7 @@ TEST_F(GraphViews, StepWithNothingToUndoIsNotLabelledAsAQuery) {
 TEST_F(GraphViews, TooManyServicesForOnePictureBecomeAnOverview) {
   estate::generate_asyncapi(1, 301).write(at("system"));
   expect_answer(graph({"--view", "services", "--format", "svg"}), 0,
-                {"drawing --view overview", ">301 services by domain<"});
+                {"drawing --view overview", " 301 services by domain<"});
 }
 
 TEST_F(GraphViews, OrchestratedSagaShowsCommandedStepsAndCompensations) {

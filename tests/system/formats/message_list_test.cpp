@@ -66,6 +66,47 @@ TEST_F(MessageList, GroupsByAHeaderOrAJsonMember) {
                 {"\n\n7\n", "\n\n(no correlation)\n", "reader.id in 1 message\n"});
 }
 
+TEST_F(MessageList, FindsEnvelopesTracesAndKeysAndTakesNatsWildcards) {
+  ask({"loans.7.opened", {}, R"({"event_id": "a", "producer": "desk", "data": {"loan_id": "x1"}})"});
+  ask({"loans.closed", {{"Id", "b"}, {"traceparent", "00-ab12-cd34-01"}}, ""});
+  EXPECT_EQ(listed({"--participant", "desk"}), "a");
+  EXPECT_EQ(listed({"x1"}), "a");
+  EXPECT_EQ(listed({"ab12"}), "b");
+  EXPECT_EQ(listed({"--subject", "loans.*"}), "b");
+  EXPECT_EQ(listed({"--type", "loans.>"}), "a b");
+  EXPECT_EQ(listed({"loans.*.opened"}), "a");
+}
+
+TEST_F(MessageList, FollowsMessagesThatAreRemovedAtOnceAndShowsEachOnce) {
+  stream("gone", {{"retention", "interest"}});  // without a consumer, it keeps nothing
+  stream("kept", {{"retention", "workqueue"}});
+  event("kept", "desk", "Old", "0");
+  const embedded::ChildProcess follower(
+      {.arguments = {binaries() / "quadrille", "replay", "--follow", "--from=1h", "--nats-url", url()},
+       .output = at("followed")});
+  const auto shows = [&](const std::string& text, int times) {
+    return embedded::await([&] { return occurrences(content(at("followed")), text) >= times; },
+                           std::chrono::minutes(1));
+  };
+  ASSERT_TRUE(shows("Old", 1));
+  for (int i = 0; i < 20; ++i)
+    for (const auto* subject : {"gone", "kept"}) event(subject, "desk", subject + std::string("-job"), "1");
+  ASSERT_TRUE(shows("gone-job", 20) && shows("kept-job", 20));
+  event("loans.x", "desk", "Last", "2");
+  ASSERT_TRUE(shows("Last", 1));
+  EXPECT_EQ(occurrences(content(at("followed")), "a secret"), 42);
+}
+
+TEST_F(ObservedSystem, ReplayReadsManyStreamsWithFewConnections) {
+  start("max_connections: 5");
+  for (int i = 0; i < 12; ++i) {
+    const auto name = "s" + std::to_string(i);
+    stream_of(name, name);
+    for (int k = 0; k < (i < 3 ? 60 : 1); ++k) event(name, "desk", "Ticked", "t");
+  }
+  EXPECT_EQ(occurrences(tool({"replay", "--nats-url", url()}).output, "Ticked"), 189);
+}
+
 TEST_F(MessageList, SelectsATimeRange) {
   lend();
   const auto time = listed({"b"}, "time");

@@ -51,6 +51,76 @@ TEST_F(ObservedSystem, SubjectsAndFiltersGiveTheEdgesWithoutHeaders) {
                                              HasSubstr("Left out: 1 ephemeral consumer")));
 }
 
+/// A shop without headers. Payment and stock run side by side, and every fourth payment is declined once.
+class PlainShop : public ObservedSystem {
+ protected:
+  void SetUp() override {
+    start();
+    stream_of("SHOP", "shop.>");
+    stream_of("MONEY", "payments.>");
+    consumer("SHOP", "payment-on-placed", "shop.placed");
+    consumer("SHOP", "payment-on-retried", "shop.retried");
+    consumer("SHOP", "stock", "shop.placed");
+    consumer("MONEY", "dunning", "payments.declined");
+    consumer("MONEY", "courier", "payments.taken");
+    for (int order = 1; order <= 8; ++order) {
+      const auto send = [&](const std::string& subject) {
+        ask({subject,
+             {},
+             json{{subject == "shop.sent" ? "orderId" : "order_id", "o-" + std::to_string(order)}, {"shop_id", 1}}
+                 .dump()});
+      };
+      send("shop.placed");
+      if (order % 2 == 0) send("shop.stock.reserved");
+      if (order % 4 == 0)
+        for (const auto* subject : {"payments.declined", "shop.retried"}) send(subject);
+      if (order == 3)
+        for (const auto* subject : {"payments.declined", "shop.retried", "payments.declined", "shop.retried"})
+          send(subject);
+      send("payments.taken");
+      if (order % 2 == 1) send("shop.stock.reserved");
+      send("shop.sent");
+    }
+  }
+};
+
+TEST_F(PlainShop, SagaIsDrawnFromTheMessagesAndReplayOpensItsExample) {
+  const auto answer = tool({"graph", url(), "--view", "saga"});
+  const auto text = std::regex_replace(answer.output, std::regex(" +([0-9.]+ (ms|s) +)?"), " ");
+  expect_answer(
+      {answer.exit_code, text}, 0,
+      {"(start) shop.placed 8 ", "shop.placed shop.stock.reserved 8 usual", "payments.taken shop.sent 8 usual",
+       "shop.retried payments.declined 1 loop o-3", "shop.sent (end) 8 - usual o-1", "grouped by order_id",
+       "quadrille replay --key o-1 --correlate order_id"});
+  EXPECT_THAT(text, testing::AllOf(Not(HasSubstr("reserved payments")), Not(HasSubstr("taken shop.stock")),
+                                   Not(HasSubstr("reserved shop.sent"))));
+  EXPECT_EQ(
+      occurrences(tool({"replay", "--key", "o-1", "--correlate", "order_id", "--nats-url", url()}).output, "o-1\""), 4);
+  expect_answer(tool({"graph", url(), "--view", "saga", "--format", "svg"}), 0,
+                {">Sagas that begin with shop.placed<", ">end of 8 sagas<", ">as in o-3<", ">payment?, 8 ×<"});
+  expect_answer(tool({"graph", url(), "--correlate", "basket"}), 2,
+                {"no saga by basket", "40 messages without that key"});
+  expect_answer(tool({"graph", url(), "--to", "1h"}), 2, {"in 0 messages"});
+}
+
+TEST_F(PlainShop, SendersAreGuessedAndTheGuessesCanBeCorrected) {
+  EXPECT_EQ(edges_of({url()}),
+            (Edges{"stream SHOP>payment shop.placed", "stream SHOP>stock shop.placed", "stock>? shop.stock.reserved",
+                   "payment>dunning payments.declined", "dunning>payment shop.retried",
+                   "payment>courier payments.taken", "courier>? shop.sent"}));
+  EXPECT_THAT(picture(url()), testing::AllOf(HasSubstr("edge assumed"), HasSubstr("dashed line is a guess")));
+  expect_answer(tool({"check", url()}), 1,
+                {"error QDR304: the sender of shop.placed in stream SHOP is unknown", "QDR142",
+                 "warning QDR304: it is a guess that dunning sends shop.retried: it consumes payments.declined"});
+  expect_answer(tool({"export", url(), "--format", "asyncapi", "-o", at("saved")}), 0);
+  EXPECT_THAT(picture(at("saved")), HasSubstr("edge assumed"));
+  for (const auto& file : std::filesystem::directory_iterator(at("saved")))
+    write("corrected/" + file.path().filename().string(),
+          replaced(content(file), {{"x-quadrille-guess", "summary"}, {"stream SHOP", "till"}}));
+  EXPECT_THAT(picture(at("corrected")), Not(HasSubstr("edge assumed")));
+  EXPECT_THAT(tool({"check", at("corrected")}).output, Not(HasSubstr("QDR304")));
+}
+
 TEST_F(ObservedSystem, WildcardsInventNoReceiver) {
   start();
   stream_of("SALES", "sales.>");
@@ -96,8 +166,8 @@ TEST_F(ObservedSystem, NeedsOnlyPermissionsToReadAndNamesTheMissingOnes) {
   for (int i = 0; i < 60; ++i) event("goods.counted", "stock", "Counted", "c");
   EXPECT_EQ(occurrences(tool({"replay", "--nats-url", url("reader:hidden@")}).output, "Counted"), 60);
   const auto answer = tool({"check", url("lister:hidden@")});
-  expect_answer(answer, 0, {"left out the messages of 3 streams", "$JS.API.STREAM.MSG.GET.*"});
-  expect_answer(tool({"check", url("lister:hidden@"), "--strict"}), 1, {"3 parts of the input could not be checked"});
+  expect_answer(answer, 1, {"left out the messages of 3 streams", "$JS.API.STREAM.MSG.GET.*", "error QDR302: MONEY"});
+  expect_answer(tool({"graph", url("lister:hidden@"), "--view", "saga"}), 2, {"cannot read stream"});
   EXPECT_THAT(answer.output + tool({"check", url("reader:hidden@")}).output, Not(HasSubstr("hidden")));
 }
 

@@ -36,6 +36,23 @@ TEST_F(Catalog, ServicesAreConnectedByTheIdsOfTheirMessages) {
   EXPECT_EQ(edges_of({at("services/lending/index.mdx")}), (Edges{"Lending>? Overdue", "?>Lending Paid"}));
 }
 
+TEST_F(Catalog, SystemsGroupServicesAndDataProductsUseMessages) {
+  write("eventcatalog.config.js", "export default {\n  title: 'City library',\n};\n");
+  page("domains/Loans/index.md", "id: Loans\nsystems: [{id: desk}]\nagents: [{id: helper}]");
+  page("systems/desk/index.md", "id: desk\nservices: [{id: lending}]");
+  page("services/lending/index.md", "id: lending\nsends: [Lent]");
+  page("agents/helper/index.md", "id: helper\nreceives: [Lent]");
+  page("events/Lent/index.md", "id: Lent");
+  page("systems/Reports/index.md", "id: Reports");
+  page("systems/Reports/containers/db/index.md", "id: db");
+  page("systems/Reports/services/print/index.md", "id: print");
+  page("systems/Reports/data-products/usage/index.md", "id: usage\ninputs: [{id: Lent}, {id: db}]");
+  EXPECT_EQ(edges(), (Edges{"lending>helper Lent", "lending>usage Lent"}));
+  EXPECT_THAT(picture(at("")), testing::AllOf(HasSubstr(">City library</text>"), HasSubstr(">Loans</text>"),
+                                              HasSubstr(">Reports</text>")));
+  EXPECT_EQ(occurrences(picture(at("")), "class=\"lane\""), 2);
+}
+
 TEST_F(Catalog, FirstFormatListsProducersAndConsumers) {
   page("services/Lending/index.md", "name: Lending");
   page("domains/Loans/events/Overdue/index.md", "name: Overdue\nproducers: [Lending]\nconsumers: [Billing, Mail]");
@@ -103,9 +120,10 @@ TEST_F(Catalog, ServicePageInAnotherPlaceIsNamed) {
 TEST_F(Catalog, FlowsAndServicesWithoutAPageAreNamed) {
   library();
   page("flows/Borrow/index.mdx", "id: borrow\nsteps: []");
-  page("domains/Post/index.md", "id: post\nservices: [{id: Gone}]");
-  EXPECT_THAT(picture(at("")), HasSubstr("Borrow/index.mdx"));
-  expect_answer(tool({"check", at("")}), 0, {"the service Gone has no page"});
+  page("domains/Post/index.md", "id: post\nservices: [{id: Gone}]\nsends: [Paid, Posted]");
+  expect_answer(tool({"graph", at("")}), 0, {"Borrow/index.mdx"});
+  expect_answer(tool({"check", at("")}), 0,
+                {"the service Gone has no page", "Posted of the domain post", "2 warnings"});
 }
 
 TEST_F(Catalog, EmptyCatalogIsNamedAndOtherSitesAreNoCatalog) {
@@ -113,6 +131,7 @@ TEST_F(Catalog, EmptyCatalogIsNamedAndOtherSitesAreNoCatalog) {
   expect_answer(tool({"graph", at("")}), 2, {"the catalog has no page"});
   document("a.yaml", "a", "M");
   expect_answer(tool({"graph", at("")}), 0, {"left out 1 catalog"});
+  expect_answer(tool({"check", at("")}), 1, {"eventcatalog.config.js: error QDR302"});
   std::filesystem::remove_all(at("site"));
   write("docs/services/Cleaning/index.md", "---\ntitle: Cleaning\n---\n");
   EXPECT_THAT(picture(at("")), Not(HasSubstr("Cleaning")));

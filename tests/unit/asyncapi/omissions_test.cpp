@@ -65,9 +65,39 @@ TEST_F(Omissions, OtherFilesAreNamedUnlessADocumentRefersToThem) {
   write("d.yaml.j2", document("d", "receive", "{}"));
   write("e.yaml", replaced(document("e", "receive", "{}"), {{"asyncapi", "AsyncAPI"}}));
   expect_answer(tool({"graph", at("")}), 0,
-                {"note: read 3 AsyncAPI documents", "note: left out 2 other files", at("rest.json"), at("d.yaml.j2"),
-                 "e.yaml:1:1: warning QDR302"});
-  EXPECT_THAT(picture(at("")), HasSubstr("Left out: 2 other files (rest.json and d.yaml.j2)."));
+                {"note: read 3 AsyncAPI documents", "note: left out 1 other file", at("rest.json"),
+                 "d.yaml.j2: warning QDR302", "e.yaml:1:1: warning QDR302"});
+  write("package-lock.json", R"({"packages": {"@asyncapi/parser": )" + repeated("[", 200));
+  EXPECT_THAT(picture(at("")),
+              testing::AllOf(HasSubstr("d.yaml.j2"), Not(HasSubstr("rest.json")), Not(HasSubstr("package-lock"))));
+}
+
+TEST_F(Omissions, InputThatCannotBeOpenedDoesNotPass) {
+  std::filesystem::create_directory_symlink(root() / "tests/unit/asyncapi/samples", at("linked"));
+  expect_answer(tool({"check", at(""), "--strict"}), 1, {"linked: warning QDR302"});
+  std::filesystem::create_symlink(at("gone"), at("c.yaml"));
+  expect_answer(tool({"check", at("")}), 1, {"c.yaml: error QDR302"});
+}
+
+TEST_F(Omissions, LimitsHoldForAllFilesTogether) {
+  std::string aliases = "a0: &a0 x\n";
+  for (int i = 1; i < 7; ++i)
+    aliases +=
+        replaced("aN: &aN [" + repeated("*aM, ", 9) + "x]\n", {{"N", std::to_string(i)}, {"M", std::to_string(i - 1)}});
+  for (int i = 10; i < 50; ++i)
+    write("services/s" + std::to_string(i) + "/index.md", "---\nsends: []\n" + aliases + "---\n");
+  write("services/z/index.md", "---\nsends: [Due]\n---\n");
+  expect_answer(run_capped({"quadrille", "graph", at("")}), 0,
+                {"s49/index.md: warning QDR302", "expanding aliases", "\nz  "});
+}
+
+TEST_F(Omissions, DefaultTitlesGiveWayToFoldersAndThePictureNamesTheSystem) {
+  write("library/lending/docs/asyncapi.yaml", document("FastStream", "send", "{}"));
+  write("library/billing/asyncapi.yaml", document("FastStream", "receive", "{}"));
+  write("library/mail.yaml", document("FastStream", "receive", "{}"));
+  EXPECT_EQ(edges_of({at("library")}), (Edges{"lending>billing Due", "lending>mail Due"}));
+  EXPECT_THAT(picture(at("library")), HasSubstr(">library</text>"));
+  expect_answer(tool({"graph", at("library"), "--format=svg", "--title", "A & B"}), 0, {">A &amp; B</text>"});
 }
 
 TEST_F(Omissions, DocumentsBesideContractsAreNamed) {

@@ -18,7 +18,8 @@ namespace {
 void read_as_page(const std::string& input) {
   const fuzz::MemoryFile page(input);
   try {
-    static_cast<void>(asyncapi::parse_front_matter(page.path()));
+    asyncapi::Budget budget;
+    static_cast<void>(asyncapi::parse_front_matter(page.path(), budget));
   } catch (const asyncapi::InputError& error) {
     fuzz::expect(error.location.file == page.path(), "an error names its page");
   }
@@ -42,12 +43,15 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::string rest;
   std::getline(lines, rest, '\0');
   const auto headers = jetstream::parse_header_block(rest);
-  const auto sample = observe::read_sample({subject, headers, rest});
-  const auto value = observe::read_value(headers, rest, filter.substr(2));
+  const Message message{subject, headers, rest};
+  const observe::MessageFields fields(message);
+  auto sample = fields.sample();
+  sample.identifiers = fields.identifiers();
+  const auto value = fields.value(filter.substr(2));
   fuzz::expect(is_text(observe::read_content(rest).dump()), "content can be printed");
-  for (const auto* text :
-       {&sample.type, &sample.source, &sample.id, &sample.cause, &sample.key, &sample.correlation, &value})
-    fuzz::expect(is_text(*text), "an attribute is text");
+  for (const auto& text :
+       {sample.type, sample.source, sample.id, sample.cause, sample.key, sample.correlation, sample.trace, value})
+    fuzz::expect(is_text(text), "an attribute is text");
   observe::Facts facts;
   facts.streams.push_back({"S", {"s.>"}, {"s.>"}, {{"reader", "", {filter}}}, {sample}});
   const auto read = asyncapi::read_observation(observe::describe(facts, "nats://server"));

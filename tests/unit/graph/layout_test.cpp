@@ -230,6 +230,21 @@ TEST(Layout, LooseEndsAreListedInTheirService) {
   }
 }
 
+TEST(Layout, FramesHoldTheirServicesAndNoOthers) {
+  auto drawing = tangle(12, 9);
+  for (std::size_t i = 0; i < drawing.nodes.size(); ++i) {
+    drawing.nodes[i].kind = Kind::participant;
+    if (i < 10) drawing.nodes[i].frame = "a domain with a long name " + std::to_string(i / 3);
+  }
+  const auto layout = lay_out(drawing);
+  ASSERT_EQ(layout.lanes.size(), 4U);
+  for (const auto& frame : layout.lanes) {
+    EXPECT_GT(frame.box.width, text_width(frame.name, title_size));
+    for (std::size_t i = 0; i < drawing.nodes.size(); ++i)
+      EXPECT_EQ(overlap(frame.box, layout.nodes[i].box), drawing.nodes[i].frame == frame.name) << frame.name << ", " << i;
+  }
+}
+
 TEST(Layout, TwentyServicesFitAScreenAsAChainAStarOrInPairs) {
   auto line = chain(20);
   for (auto& node : line.nodes)

@@ -8,9 +8,9 @@ namespace quadrille::asyncapi {
 
 /// What was read, what was left out, and how it was interpreted.
 struct Account {
-  std::vector<std::string> caption;  ///< short sentences for under a picture
-  std::vector<std::string> notes;    ///< for standard error, with paths and remedies
-  std::size_t unread = 0;            ///< parts that should have been read, and for which there is no finding
+  std::vector<std::string> caption;      ///< short sentences for under a picture
+  std::vector<std::string> notes;        ///< for standard error, with paths and remedies
+  std::vector<std::string> unread = {};  ///< streams and catalogs that should have been read
 
   /// Adds "Left out: WHAT (NAMES)." to the caption, and the same with the reason to the notes.
   void leave_out(const std::string& what, const std::vector<std::string>& names, const std::string& reason);

@@ -54,7 +54,7 @@ class OperationReader {
         add_version_3(entry);
       return std::nullopt;
     } catch (const InputError& error) {
-      if (messages_ > max_messages) throw;
+      if (documents_.budget().messages < 0) throw;
       operations_.resize(operations);
       system_.messages.resize(messages);
       system_.exchanges.resize(exchanges);
@@ -177,7 +177,8 @@ class OperationReader {
     auto read = channels_.read(channel, key, operation, sends);
     auto& shared = known_channels_[read.identity + key];
     if (!shared) shared = std::make_shared<const Channel>(std::move(read));
-    return {.service = service_, .sent = sends, .observed = observed_, .channel = shared};
+    const auto guess = sends && operation != nullptr ? operation->at({guess_key}).text() : "";
+    return {.service = service_, .sent = sends, .observed = observed_, .guess = guess, .channel = shared};
   }
 
   /// `alternatives` is the number of messages on the channel.
@@ -221,10 +222,10 @@ class OperationReader {
   }
 
   void count(const Value& at) {
-    if (++messages_ > max_messages) at.fail("the operations use more than 200,000 messages; split the document");
+    if (--documents_.budget().messages < 0)
+      at.fail("the operations use more than 500,000 messages; read fewer documents at once");
   }
 
-  static constexpr std::size_t max_messages = 200'000;
   using KnownMessages = std::map<std::tuple<std::string, std::string, bool, bool, std::size_t>, std::size_t>;
 
   Documents& documents_;
@@ -242,7 +243,6 @@ class OperationReader {
   std::vector<KnownMessages::iterator> new_messages_;  ///< of the entry that is being read
   std::set<std::string> guessed_names_;
   std::set<const Node*> checked_;
-  std::size_t messages_ = 0;
 };
 
 bool is_idle(const Operation& operation) { return operation.receives.empty() && operation.sends.empty(); }

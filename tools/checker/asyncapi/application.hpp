@@ -6,6 +6,11 @@
 
 namespace quadrille::asyncapi {
 
+/// Observed messages without a known sender belong to a service "stream NAME".
+inline constexpr const char* unknown_sender_prefix = "stream ";
+/// Marks an operation whose service is a guess, and gives the reason.
+inline constexpr const char* guess_key = "x-quadrille-guess";
+
 /// A message that one application sends or receives on one channel, in any number of operations.
 struct Message {
   std::string service;
@@ -14,6 +19,7 @@ struct Message {
   bool to_requester = false;  ///< a reply whose address comes with the request
   bool command = false;       ///< a command or query of a catalog
   bool observed = false;      ///< its name is the one on the wire, so no other name can mean it
+  std::string guess = {};     ///< why the service is taken to send it, if that is not certain
   std::shared_ptr<const Channel> channel;
   MessageName name;
   std::string description;

@@ -27,8 +27,9 @@ bool has_page(const std::filesystem::path& folder) {
 PagePlace place_of_page(const std::filesystem::path& file) {
   using Kind = Catalog::Kind;
   static const std::map<std::string, Kind> kinds{
-      {"services", Kind::service}, {"agents", Kind::service}, {"events", Kind::event},     {"commands", Kind::request},
-      {"queries", Kind::request},  {"domains", Kind::domain}, {"subdomains", Kind::domain}};
+      {"services", Kind::service},  {"agents", Kind::service},  {"events", Kind::event},
+      {"commands", Kind::request},  {"queries", Kind::request}, {"domains", Kind::domain},
+      {"subdomains", Kind::domain}, {"systems", Kind::system},  {"data-products", Kind::service}};
   const auto name = lower_case(file.filename().string());
   if (name != "index.md" && name != "index.mdx") return {};
   auto folder = std::filesystem::absolute(file).lexically_normal().parent_path();
@@ -39,8 +40,9 @@ PagePlace place_of_page(const std::filesystem::path& file) {
     return found == kinds.end() ? Kind::none : found->second;
   };
   auto kind = kind_of(folder.parent_path());
-  if (const auto outer = kind_of(folder.parent_path().parent_path());
-      kind == Kind::none && outer != Kind::none && outer != Kind::domain && !has_page(folder.parent_path()))
+  if (const auto outer = kind_of(folder.parent_path().parent_path()); kind == Kind::none && outer != Kind::none &&
+                                                                      outer != Kind::domain && outer != Kind::system &&
+                                                                      !has_page(folder.parent_path()))
     kind = outer;
   return {kind, folder.filename().string(), archived};
 }
@@ -86,7 +88,7 @@ Catalog::Catalog(Documents& documents, const std::vector<std::filesystem::path>&
 void Catalog::add_page(const std::filesystem::path& file) {
   const auto place = place_of_page(file);
   try {
-    const auto root = documents_.adopt(file, parse_front_matter(file));
+    const auto root = documents_.open_page(file);
     if (!root.is(Node::Kind::mapping)) root.fail("expected front matter: YAML with an `id` between two lines ---");
     const auto id = first_text({root["id"].text(), root["name"].text(), place.folder});
     pages_.push_back({place.kind, root, id, first_text({root["name"].text(), id}), place.archived});
@@ -131,7 +133,7 @@ void Catalog::add_to(System& system) {
   for (const auto& page : pages_)
     if (page.current && (page.kind == Kind::event || page.kind == Kind::request)) add_message_page(page, system);
   for (const auto& page : pages_)
-    if (page.current && page.kind == Kind::domain) add_domain(page, system);
+    if (page.current && (page.kind == Kind::domain || page.kind == Kind::system)) add_domain(page, system);
   for (const auto& application : system.applications)
     connected_[application.participant.name] = !application.operations.empty();
 }
@@ -142,8 +144,15 @@ void Catalog::add_service(const Page& page, System& system) {
   const auto owners = page.root["owners"];
   const auto owner = owners.is(Node::Kind::list) ? owners["0"] : owners;
   application.participant.owner = first_text({owner.text(), owner["id"].text()});
-  if (const auto* domain = page_above(page.root.file->path, Kind::domain)) application.domain = domain->name;
+  if (const auto* domain = page_above(page.root.file->path, Kind::domain))
+    application.domain = domain->name;
+  else if (const auto* outer = page_above(page.root.file->path, Kind::system))
+    application.domain = domain_of_system(*outer);
   report_misnamed_lists(documents_, page.root, page.name);
+  // A data product lists services and databases among its messages.
+  for (const bool sent : {true, false})
+    for (const auto& [id, entry] : pointers(page.root[sent ? "outputs" : "inputs"], page))
+      if (messages_.contains(id)) add_use(application, sent, id, entry, system);
   for (const auto& [id, entry] : pointers(page.root["sends"], page)) add_use(application, true, id, entry, system);
   for (const auto& [id, entry] : pointers(page.root["receives"], page)) {
     const auto handler = add_use(application, false, id, entry, system);
@@ -164,20 +173,40 @@ void Catalog::add_message_page(const Page& page, System& system) {
     }
 }
 
+/// A system that belongs to no domain groups its services itself.
+std::string Catalog::domain_of_system(const Page& page) {
+  if (const auto* domain = page_above(page.root.file->path, Kind::domain)) return domain->name;
+  for (const auto& domain : pages_)
+    if (domain.current && domain.kind == Kind::domain)
+      for (const auto& [id, entry] : pointers(domain.root["systems"], domain))
+        if (id == page.id) return domain.name;
+  return page.name;
+}
+
 void Catalog::add_domain(const Page& page, System& system) {
-  for (const auto& [service, entry] : pointers(page.root["services"], page))
+  auto members = pointers(page.root["services"], page);
+  for (const auto* key : {"agents", "data-products"})
+    std::ranges::move(pointers(page.root[key], page), std::back_inserter(members));
+  for (const auto& [service, entry] : members)
     if (const auto name = service_names_.find(comparable(service)); name != service_names_.end()) {
       auto& domain = system.application(name->second, entry.location()).domain;
-      if (domain.empty()) domain = page.name;
+      if (domain.empty()) domain = page.kind == Kind::system ? domain_of_system(page) : page.name;
     } else {
       documents_.report(skipped_part, checker::Severity::warning, entry.location(), service,
                         "the service " + service + " has no page and is not drawn", "add its page, or correct its id");
     }
-  for (const auto* key : {"sends", "receives"})
-    if (page.root[key].size() > 0)
-      documents_.report(skipped_part, checker::Severity::warning, page.root[key].location(), page.id + "." + key,
-                        "the messages of the domain " + page.name + " are not drawn, because it is not a service",
-                        "list each message on the page of the service that sends or receives it");
+  // These lists usually sum up the services' own.
+  for (const bool sent : {true, false})
+    for (const auto& [message, entry] : pointers(page.root[sent ? "sends" : "receives"], page)) {
+      const auto is_same = [sent, &id = message](const auto& use) {
+        return std::get<1>(use.first) == sent && std::get<2>(use.first) == id;
+      };
+      if (std::ranges::none_of(uses_, is_same))
+        documents_.report(
+            skipped_part, checker::Severity::warning, entry.location(), page.id + (sent ? ".sends" : ".receives"),
+            "the message " + message + " of the domain " + page.name + " is not drawn, because no service lists it",
+            "list it on the page of the service that sends or receives it");
+    }
 }
 
 std::vector<std::pair<std::string, Value>> Catalog::pointers(const Value& list, const Page& page) {
@@ -231,7 +260,7 @@ Catalog::Claim Catalog::claim_by_folder(const std::filesystem::path& document) c
   const auto* page = page_above(document);
   const auto kind = place_of_page(document.parent_path() / "index.md").kind;
   if (kind == Kind::event || kind == Kind::request) return {!uses_.empty(), ""};
-  if (page == nullptr || page->kind == Kind::domain) return {};
+  if (page == nullptr || page->kind == Kind::domain || page->kind == Kind::system) return {};
   if (page->kind == Kind::service && page->current) return claim_of(page->name);
   return {!page->current || !uses_.empty(), ""};
 }

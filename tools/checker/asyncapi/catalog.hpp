@@ -30,7 +30,7 @@ class Catalog {
   [[nodiscard]] std::size_t services() const { return connected_.size(); }
   [[nodiscard]] const std::vector<std::filesystem::path>& older_pages() const { return older_pages_; }
 
-  enum class Kind : std::uint8_t { none, service, event, request, domain };
+  enum class Kind : std::uint8_t { none, service, event, request, domain, system };
 
  private:
   struct Page {
@@ -48,6 +48,7 @@ class Catalog {
   void add_service(const Page& page, System& system);
   void add_message_page(const Page& page, System& system);
   void add_domain(const Page& page, System& system);
+  [[nodiscard]] std::string domain_of_system(const Page& page);
   /// The entries of a list of ids, or of objects with an `id`.
   [[nodiscard]] std::vector<std::pair<std::string, Value>> pointers(const Value& list, const Page& page);
   /// Adds the message and an operation for it, unless the service has them. Returns the place of the operation.

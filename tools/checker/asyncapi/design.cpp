@@ -1,5 +1,6 @@
 #include "checker/asyncapi/design.hpp"
 
+#include "checker/asyncapi/account.hpp"
 #include "checker/asyncapi/connections.hpp"
 
 #include <algorithm>
@@ -37,6 +38,7 @@ class DesignBuilder {
     mark_requests();
     choose_labels();
     mark_assumptions();
+    mark_unproven_senders();
     for (const auto& application : system_.applications) add_participant(application);
     return std::move(design_);
   }
@@ -72,6 +74,44 @@ class DesignBuilder {
       for (const auto receiver : connections_.receivers[sender])
         if (!connections_.assumed.contains({receiver, sender}))
           design_.assumed.erase({events_[sender].front(), system_.messages[receiver].service});
+  }
+
+  /// No rule about cycles can see through an unknown sender, so it must not pass.
+  void mark_unproven_senders() {
+    std::map<std::string, std::vector<const Message*>> unknown;
+    for (std::size_t id = 0; id < system_.messages.size(); ++id) {
+      const auto& message = system_.messages[id];
+      if (message.sent && message.observed && message.service.starts_with(unknown_sender_prefix))
+        unknown[message.service].push_back(&message);
+      if (message.guess.empty()) continue;
+      for (const auto receiver : connections_.receivers[id])
+        design_.assumed.emplace(events_[id].front(), system_.messages[receiver].service);
+      design_.notices.push_back(
+          {unproven_sender,
+           checker::Severity::warning,
+           message.location,
+           "it is a guess that " + message.service + " sends " + message.label() + ": " + message.guess,
+           "save the documents with `quadrille export --format asyncapi`; then remove x-quadrille-guess from "
+           "the operation, or move the operation to its sender",
+           {},
+           {message.service, message.label()},
+           ""});
+    }
+    for (const auto& [stream, messages] : unknown) {
+      std::vector<std::string> names;
+      for (const auto* message : messages) names.push_back(message->label());
+      design_.notices.push_back(
+          {unproven_sender,
+           checker::Severity::error,
+           messages.front()->location,
+           "the sender of " + some_of(names, 200) + " in " + stream +
+               " is unknown, so cycles through it are not checked",
+           "let the sender set the header Source, or save the documents with `quadrille export --format "
+           "asyncapi` and name the sender in info.title",
+           {},
+           {stream},
+           ""});
+    }
   }
 
   /// Senders share an event only if they reach the same receivers. Otherwise each would gain the edges of the other.

@@ -15,6 +15,7 @@ struct Design {
     bool sender_is_needed = false;  ///< nothing suggests that a missing sender is a client or uses another key
   };
 
+  std::string name;  ///< of the system
   contract::Model model;
   std::map<std::string, std::string> comments;   ///< by event name, or EVENT.FIELD
   std::map<std::string, std::string> domains;    ///< by service

@@ -55,6 +55,7 @@ bool lists_connections(const fs::path& page) {
 /// The files of a folder and its subfolders, by what their names say.
 struct Listing {
   explicit Listing(const fs::path& folder) {
+    const auto inside = (fs::weakly_canonical(folder) / "").string();
     for (fs::recursive_directory_iterator entry(folder, fs::directory_options::skip_permission_denied), end;
          entry != end; ++entry) {
       const auto& path = entry->path();
@@ -65,14 +66,17 @@ struct Listing {
       else if (!entry->is_directory(ignored))
         add_file(path, name, entry->is_regular_file(ignored));
       else if (entry->is_symlink(ignored))
-        others.insert(path);
+        (fs::weakly_canonical(path, ignored).string().starts_with(inside) ? others : outside_links).insert(path);
       else if (::access(path.c_str(), R_OK | X_OK) != 0)
-        closed_folders.insert(path);
+        unreadable.insert(path);
     }
   }
 
   void add_file(const fs::path& path, const std::string& name, bool regular) {
-    if (name.starts_with('.') || !regular) {
+    const bool is_input = is_yaml_or_json(path) || is_catalog_page(path);
+    if (is_input && !name.starts_with('.') && ::access(path.c_str(), R_OK) != 0) {
+      unreadable.insert(path);
+    } else if (name.starts_with('.') || !regular) {
       if (is_yaml_or_json(path) && (!name.starts_with('.') || name.find("asyncapi") != std::string::npos))
         others.insert(path);
     } else if (is_yaml_or_json(path)) {
@@ -99,7 +103,8 @@ struct Listing {
   std::set<fs::path> other_pages;
   std::set<fs::path> catalog_settings;
   std::set<fs::path> others;
-  std::set<fs::path> closed_folders;
+  std::set<fs::path> outside_links;
+  std::set<fs::path> unreadable;  ///< files, folders and broken links
   bool has_contracts = false;
 };
 
@@ -135,12 +140,20 @@ class InputFinder {
     }
     bool has_input = listing.is_catalog();
     if (has_input) add_catalog(listing);
-    if (listing.pages.empty()) std::ranges::copy(listing.catalog_settings, std::back_inserter(found.empty_catalogs));
+    std::ranges::copy(listing.catalog_settings,
+                      std::back_inserter(listing.pages.empty() ? found.empty_catalogs : found.catalogs));
     for (const auto& file : listing.data_files) has_input |= add_found_file(file);
-    std::ranges::copy(listing.others, std::back_inserter(found.others));
-    for (const auto& closed : listing.closed_folders)
-      documents_.report(skipped_file, checker::Severity::warning, {closed.string()}, closed.filename().string(),
-                        "this folder is skipped, because it cannot be opened", "give this user permission to read it");
+    for (const auto& other : listing.others)
+      if (std::error_code ignored; fs::is_regular_file(other, ignored) && has_version_line(other))
+        skip(other, checker::Severity::warning, "this file looks like AsyncAPI, but is skipped because of its name",
+             "if it describes a service, save the finished document as NAME.yaml or NAME.json");
+      else
+        found.others.push_back(other);
+    for (const auto& link : listing.outside_links)
+      skip(link, checker::Severity::warning, "this link to a folder is not followed", "pass that folder too");
+    for (const auto& path : listing.unreadable)
+      skip(path, checker::Severity::error, "this is skipped, because it cannot be opened",
+           "give this user permission to read it, or repair the link");
     return has_input;
   }
 
@@ -176,20 +189,25 @@ class InputFinder {
   std::optional<InputError> first_problem;  ///< of a file that was named
 
  private:
+  void skip(const fs::path& path, checker::Severity severity, const std::string& message, const std::string& hint) {
+    documents_.report(skipped_file, severity, {path.string()}, path.filename().string(), message, hint);
+  }
+
   void add_catalog(const Listing& listing) {
     std::ranges::copy(listing.pages, std::back_inserter(found.pages));
     for (const auto& page : listing.other_pages)
       if (lists_connections(page))
-        documents_.report(skipped_file, checker::Severity::warning, {page.string()}, page.filename().string(),
-                          "this page lists messages, but is skipped, because it is not in the place of a service",
-                          "if it describes a service, move it to services/NAME/index.md");
+        skip(page, checker::Severity::warning,
+             "this page lists messages, but is skipped, because it is not in the place of a service",
+             "if it describes a service, move it to services/NAME/index.md");
       else if (lower_case(page.parent_path().parent_path().filename().string()) == "flows")
         found.others.push_back(page);  // its steps may name connections that no service's page has
   }
 
   /// Parses only the files that can be documents, or documents that lack their version.
   bool add_found_file(const fs::path& file) {
-    const auto text = text_if_readable(file);
+    // A lock file mentions the AsyncAPI tools, and is often too large to parse.
+    const auto text = file.stem().string().ends_with("-lock") && !has_version_line(file) ? "" : text_if_readable(file);
     const bool meant = !text || text->find("asyncapi") != std::string::npos;
     if (meant || text->find("channels") != std::string::npos) return add_file(file, false, meant);
     found.others.push_back(file);

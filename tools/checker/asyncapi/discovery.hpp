@@ -14,7 +14,8 @@ struct FoundDocument {
 struct FoundInput {
   std::vector<FoundDocument> documents;                 ///< each once
   std::vector<std::filesystem::path> pages;             ///< of catalogs
-  std::vector<std::filesystem::path> empty_catalogs;    ///< the settings files of catalogs without pages
+  std::vector<std::filesystem::path> catalogs;          ///< their settings files
+  std::vector<std::filesystem::path> empty_catalogs;    ///< the same for catalogs without pages
   std::vector<std::filesystem::path> others;            ///< that could describe a service, but are not AsyncAPI
   std::vector<std::filesystem::path> beside_contracts;  ///< documents and catalogs in folders of Quadrille contracts
 

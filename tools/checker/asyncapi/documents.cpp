@@ -48,7 +48,7 @@ Value Documents::open(const std::filesystem::path& path) {
       throw InputError({path.string()}, "there is no file at this path");
     const auto [content, added] = contents_.try_emplace(std::filesystem::canonical(path).string());
     try {
-      if (added) content->second = parse_file(path);
+      if (added) content->second = parse_file(path, budget_);
     } catch (const InputError& error) {
       content->second = error;
     }

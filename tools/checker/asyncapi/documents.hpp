@@ -14,6 +14,7 @@ namespace quadrille::asyncapi {
 inline constexpr const char* skipped_part = "QDR301";
 inline constexpr const char* skipped_file = "QDR302";
 inline constexpr const char* assumed_connection = "QDR303";
+inline constexpr const char* unproven_sender = "QDR304";
 
 struct File {
   std::filesystem::path path;
@@ -58,6 +59,10 @@ class Documents {
   [[nodiscard]] Value open(const std::filesystem::path& path);
   /// Takes over content that was parsed elsewhere.
   [[nodiscard]] Value adopt(const std::filesystem::path& path, Node content);
+  /// The front matter of a Markdown page. Throws InputError.
+  [[nodiscard]] Value open_page(const std::filesystem::path& path) {
+    return adopt(path, parse_front_matter(path, budget_));
+  }
   /// Whether a $ref has led to the file.
   [[nodiscard]] bool is_referenced(const std::filesystem::path& path) const;
   /// The value itself, or the target of its $ref. Throws InputError.
@@ -67,6 +72,9 @@ class Documents {
   /// The resolved entries of such a part.
   [[nodiscard]] std::vector<Value> entries_or_skip(const Value& value);
 
+  /// What the input may still use. A $ref lets many documents use one definition, so its uses count too.
+  [[nodiscard]] Budget& budget() { return budget_; }
+
   /// Adds a finding, unless its place has one. `about` identifies it in baselines and waivers.
   void report(const char* code, checker::Severity severity, const contract::Location& location,
               const std::string& about, const std::string& message, const std::string& hint);
@@ -75,6 +83,7 @@ class Documents {
   [[nodiscard]] const std::vector<checker::Finding>& findings() const { return findings_; }
 
  private:
+  Budget budget_;
   std::map<std::string, File> files_;
   std::map<std::string, std::variant<Node, InputError>> contents_;  ///< by canonical path
   std::deque<Node> adopted_;

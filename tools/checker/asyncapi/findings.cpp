@@ -89,6 +89,7 @@ std::vector<checker::Finding> gaps_in_design(const Design& design) {
   auto findings = check_design(design);
   std::erase_if(findings, [](const checker::Finding& finding) {
     if (finding.code == "QDR303") return false;
+    if (finding.code == "QDR304") return true;  // the picture shows those
     return finding.severity == Severity::note || (finding.code != "QDR101" && !finding.code.starts_with("QDR3"));
   });
   for (auto& finding : findings) {

@@ -2,6 +2,7 @@
 
 #include "checker/asyncapi/catalog.hpp"
 #include "checker/asyncapi/discovery.hpp"
+#include "checker/asyncapi/names.hpp"
 #include "checker/asyncapi/publish_meaning.hpp"
 
 #include <algorithm>
@@ -19,6 +20,23 @@ Design finish_design(System& system, const Documents& documents) {
   return design;
 }
 
+void report_unread(const Account& account, const std::string& file, const std::string& hint, Design& design) {
+  for (const auto& name : account.unread)
+    design.notices.push_back({skipped_file,
+                              checker::Severity::error,
+                              {file.empty() ? name : file},
+                              name + " could not be read completely",
+                              hint,
+                              {},
+                              {name},
+                              ""});
+}
+
+void explain_guesses(const System& system, Account& account) {
+  if (std::ranges::any_of(system.messages, [](const Message& message) { return !message.guess.empty(); }))
+    account.caption.emplace_back("The sender of a dashed line is a guess. `quadrille check` gives the reasons.");
+}
+
 class InputReader {
  public:
   InputReader(Documents& documents, const FoundInput& found)
@@ -27,15 +45,20 @@ class InputReader {
   Input read(std::optional<bool> publish_sends) {
     catalog_.add_to(system_);
     for (const auto& document : found_.documents) add_source(document);
+    replace_default_titles(sources_);
     std::ranges::stable_sort(sources_, {}, &Source::service);
     const auto meanings = choose_publish_meanings(documents_, sources_, publish_sends);
     std::erase_if(sources_, [&](const Source& source) { return !add_application(source); });
     if (system_.applications.empty()) fail_for_nothing();
-    input_.design = finish_design(system_, documents_);
+    auto& design = input_.design.emplace(finish_design(system_, documents_));
+    design.name = system_name(found_);
     account_for_omissions();
+    report_unread(input_.account, "", "if the pages of this catalog are generated, generate them first", design);
     if (!input_.account.caption.empty() || !found_.pages.empty()) account_for_reading();
+    note_other_files();
     explain_publish_meanings(meanings, sources_, input_.account);
     if (std::ranges::any_of(sources_, &Source::is_observed)) input_.account.caption.emplace_back(observed_caption);
+    explain_guesses(system_, input_.account);
     note_shared_titles();
     return std::move(input_);
   }
@@ -104,11 +127,17 @@ class InputReader {
                             "because the catalog has newer pages");
     account.leave_out_files(count_of(found_.empty_catalogs.size(), "catalog"), found_.empty_catalogs,
                             "because no pages were found");
-    account.unread += found_.empty_catalogs.size();
+    account.unread.assign(found_.empty_catalogs.begin(), found_.empty_catalogs.end());
+  }
+
+  /// They are no contracts, so the picture does not name them.
+  void note_other_files() {
     auto others = found_.others;
     std::erase_if(others, [&](const auto& file) { return documents_.is_referenced(file) || catalog_.contains(file); });
-    account.leave_out_files(count_of(others.size(), "other file"), others,
-                            "because only AsyncAPI and catalogs are read");
+    if (others.empty()) return;
+    input_.account.notes.push_back(
+        "left out " + count_of(others.size(), "other file") +
+        ", because only AsyncAPI and catalogs are read: " + some_of({others.begin(), others.end()}, 1000));
   }
 
   void account_for_reading() {
@@ -160,7 +189,13 @@ Input read_observation(const Observation& observation) {
     const auto root = documents.adopt(observation.server, parse_generated_json(service.document));
     read_application(documents, {root, service.name}, system);
   }
-  Input input{finish_design(system, documents), observation.account, ""};
+  auto design = finish_design(system, documents);
+  design.name = "Services on " + observation.server.substr(observation.server.find_last_of("/@") + 1);
+  report_unread(observation.account, observation.server,
+                "check that this stream is online, and that the NATS user may list its consumers and get its messages",
+                design);
+  Input input{std::move(design), observation.account, ""};
+  explain_guesses(system, input.account);
   input.account.caption.insert(input.account.caption.begin(), observed_caption);
   return input;
 }

@@ -5,8 +5,6 @@
 namespace quadrille::asyncapi {
 namespace {
 
-constexpr std::size_t max_payload_items = 200'000;
-
 std::string schema_type(const Value& schema) {
   if (const auto reference = schema["$ref"].text(); !reference.empty())
     return reference.substr(reference.rfind('/') + 1);
@@ -31,7 +29,7 @@ bool is_foreign_schema(const std::string& reference) {
 Payload PayloadReader::read(const Value& payload, const std::string& message) {
   Payload result;
   try {
-    if (items_ <= max_payload_items) add_fields(payload, message, result);
+    if (documents_.budget().fields >= 0) add_fields(payload, message, result);
   } catch (const InputError& error) {
     documents_.report(skipped_part, checker::Severity::warning, payload.location(), message,
                       "the payload of " + message + " cannot be read, so fields are missing in the report",
@@ -70,8 +68,8 @@ void PayloadReader::add_fields(const Value& payload, const std::string& message,
 }
 
 void PayloadReader::count(const Value& at) {
-  if (++items_ > max_payload_items)
-    at.fail("the messages have more than 200,000 fields, and the rest are skipped; split the document");
+  if (--documents_.budget().fields < 0)
+    at.fail("the messages have more than 1,000,000 fields, and the rest are skipped; read fewer documents at once");
 }
 
 }  // namespace quadrille::asyncapi

@@ -21,7 +21,6 @@ class PayloadReader {
   void count(const Value& at);
 
   Documents& documents_;
-  std::size_t items_ = 0;
 };
 
 }  // namespace quadrille::asyncapi

@@ -19,15 +19,24 @@ namespace {
 constexpr const char* too_deep =
     "nested more than 100 levels deep; flatten the document, and remove aliases that contain themselves";
 
+void spend(Budget& budget, std::int64_t bytes) {
+  if (--budget.values < 0 || (budget.bytes -= bytes) < 0)
+    throw std::runtime_error("the input has more than 4,000,000 values or 128 MiB; read fewer files at once");
+}
+
 class YamlConverter {
  public:
+  YamlConverter(Budget& budget, const std::string& text)
+      : budget_(budget), own_values_(std::ssize(text) + 1), own_bytes_(2 * std::ssize(text)) {}
+
   Node convert(const YAML::Node& source, const YAML::Mark& mark, int depth) {
-    constexpr std::size_t max_values = 1'000'000;
-    constexpr std::size_t max_bytes = 32U << 20U;
     if (depth > max_depth) throw std::runtime_error(too_deep);
-    bytes_ += source.Scalar().size();
-    if (++values_ > max_values || bytes_ > max_bytes)
-      throw std::runtime_error("more than 1,000,000 values or 32 MiB after expanding aliases; use $ref instead");
+    const auto bytes = std::ssize(source.Scalar());
+    if ((--own_values_ < 0 && --budget_.added_values < 0) ||
+        ((own_bytes_ -= bytes) < 0 && (budget_.added_bytes -= bytes) < 0))
+      throw std::runtime_error(
+          "expanding aliases adds more than 1,000,000 values or 32 MiB to the input; use $ref instead");
+    spend(budget_, bytes);
     Node node{.line = std::max(mark.line + 1, 1), .column = std::max(mark.column + 1, 1)};
     if (source.IsScalar()) {
       node.kind = Node::Kind::scalar;
@@ -74,16 +83,18 @@ class YamlConverter {
     return all;
   }
 
-  std::size_t values_ = 0;
-  std::size_t bytes_ = 0;
+  Budget& budget_;
+  std::int64_t own_values_;
+  std::int64_t own_bytes_;
 };
 
 /// Walks text that parse_strict_json() has accepted, because that parser does not report positions.
 class JsonWalker {
  public:
-  explicit JsonWalker(std::string_view text) : text_(text) {}
+  JsonWalker(Budget& budget, std::string_view text) : budget_(budget), text_(text) { spend(budget, std::ssize(text)); }
 
   Node value() {
+    spend(budget_, 0);
     const char first = next();
     Node node{.line = line_, .column = static_cast<int>(at_ - line_start_) + 1};
     if (first == '{' || first == '[') {
@@ -132,6 +143,7 @@ class JsonWalker {
     return token;
   }
 
+  Budget& budget_;
   std::string_view text_;
   std::size_t at_ = 0;
   std::size_t line_start_ = 0;
@@ -159,9 +171,9 @@ std::string yaml_hint(const std::string& text) {
   return text.find("\u00a0") == std::string::npos ? "" : "; replace non-breaking spaces with plain ones";
 }
 
-Node parse_yaml(const std::string& text) {
+Node parse_yaml(const std::string& text, Budget& budget) {
   const auto root = YAML::Load(text);
-  return YamlConverter().convert(root, root.Mark(), 0);
+  return YamlConverter(budget, text).convert(root, root.Mark(), 0);
 }
 
 /// Includes the opening line, so that positions are those in the page.
@@ -231,30 +243,31 @@ bool is_json(const std::filesystem::path& file) {
   return extension == ".json" || extension == ".avsc";
 }
 
-Node parse_file(const std::filesystem::path& file) {
+Node parse_file(const std::filesystem::path& file, Budget& budget) {
   return parse_text_of(file, [&](const std::string& text) {
     require_text(text);
     if (text.starts_with("```")) throw std::runtime_error("remove the Markdown fence around the document");
     if (is_json(file)) {
       static_cast<void>(parse_strict_json(text));
-      return JsonWalker(text).value();
+      return JsonWalker(budget, text).value();
     }
     if (has_second_document(text)) throw std::runtime_error("several YAML documents; put each into its own file");
-    return parse_yaml(text);
+    return parse_yaml(text, budget);
   });
 }
 
-Node parse_front_matter(const std::filesystem::path& file) {
-  return parse_text_of(file, [](const std::string& text) {
+Node parse_front_matter(const std::filesystem::path& file, Budget& budget) {
+  return parse_text_of(file, [&](const std::string& text) {
     const auto matter = front_matter_of(text);
     require_text(matter);
-    return parse_yaml(matter);
+    return parse_yaml(matter, budget);
   });
 }
 
 Node parse_generated_json(const std::string& text) {
   static_cast<void>(parse_strict_json(text));
-  auto root = JsonWalker(text).value();
+  Budget budget;
+  auto root = JsonWalker(budget, text).value();
   drop_positions(root);
   return root;
 }

@@ -176,9 +176,7 @@ int run(const CheckOptions& options) {
     return 0;
   }
   const bool failed = count(findings, checker::Severity::error) > 0 ||
-                      (options.strict && (count(findings, checker::Severity::warning) > 0 || input.account.unread > 0));
-  if (input.account.unread > 0)
-    std::cerr << "warning: " << graph::counted(input.account.unread, "part") << " of the input could not be checked\n";
+                      (options.strict && count(findings, checker::Severity::warning) > 0);
   inputs.push_back(options.baseline);
   write_output(options.output, report(options, reading.model, design.has_value(), findings, failed), inputs);
   return failed ? 1 : 0;
@@ -213,7 +211,7 @@ void add_check(CLI::App& app, int& exit_code) {
   command->add_option(
       "-o,--output", options->output,
       "File to write, whose extension selects the format unless --format is given; default: standard output");
-  command->add_flag("--strict", options->strict, "Fail on warnings and on unread input too");
+  command->add_flag("--strict", options->strict, "Fail on warnings too");
   command->add_flag("--metrics", options->metrics, "Also print the metrics of each saga; json always includes them");
   command->add_option("--cache")->description("Has no effect; accepted for existing scripts")->type_name("TEXT");
   command

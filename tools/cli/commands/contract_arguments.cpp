@@ -73,13 +73,18 @@ checker::Contracts newest(const std::vector<v1::Registration>& registrations, co
 
 }  // namespace
 
-std::optional<asyncapi::Observation> ContractArguments::observe() const {
+std::optional<jetstream::JetStreamSettings> ContractArguments::server_without_contracts() const {
   if (paths.size() != 1 || !is_server(paths.front().string())) return std::nullopt;
   auto server = login;
   server.url = paths.front().string();
-  const jetstream::ServerApi api(jetstream::settings_of_tool(server));
-  if (!observe::lacks_contracts(api)) return std::nullopt;
-  return observe::describe(observe::read_server(api), without_password(server.url));
+  server = jetstream::settings_of_tool(server);
+  return observe::lacks_contracts(jetstream::ServerApi(server)) ? std::optional(server) : std::nullopt;
+}
+
+std::optional<asyncapi::Observation> ContractArguments::observe() const {
+  const auto server = server_without_contracts();
+  if (!server) return std::nullopt;
+  return observe::describe(observe::read_server(jetstream::ServerApi(*server)), without_password(paths.front().string()));
 }
 
 asyncapi::Input ContractArguments::load_asyncapi() const {

@@ -27,7 +27,8 @@ struct ContractArguments {
   /// Reads AsyncAPI documents, a catalog or a server without contracts, and says on standard error what it has read and
   /// left out. The result has no design if the paths are contracts.
   [[nodiscard]] asyncapi::Input load_asyncapi() const;
-  /// Empty unless the path is a NATS server without a contract registry.
+  /// Both are empty unless the path is a NATS server without a contract registry.
+  [[nodiscard]] std::optional<jetstream::JetStreamSettings> server_without_contracts() const;
   [[nodiscard]] std::optional<asyncapi::Observation> observe() const;
   /// Reads them. Throws std::runtime_error when there is nothing to read or no participant in it.
   [[nodiscard]] checker::Contracts load() const;

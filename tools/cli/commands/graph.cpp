@@ -4,8 +4,12 @@
 #include "cli/commands/commands.hpp"
 #include "cli/commands/contract_arguments.hpp"
 #include "cli/commands/graph_views.hpp"
+#include "cli/commands/observed_saga.hpp"
 #include "cli/commands/output_format.hpp"
+#include "cli/commands/replay_list.hpp"
+#include "cli/commands/source_arguments.hpp"
 #include "graph/drawing.hpp"
+#include "graph/layout_input.hpp"
 #include "graph/paths.hpp"
 #include "graph/report/report.hpp"
 #include "graph/scenario.hpp"
@@ -25,6 +29,9 @@ struct GraphOptions {
   ViewRequest request;
   std::string group_by;
   std::string scenario;
+  std::string title;
+  std::string correlate;
+  archive::Window window;
   std::string format = "text";
   std::filesystem::path output;
 };
@@ -36,6 +43,7 @@ struct GraphInput {
   graph::ViewOptions views;
   std::map<std::string, std::string> protocols = {};
   std::vector<std::string> caption = {};
+  std::string name = {};  ///< of the system
 };
 
 bool is_binary_format(const std::string& format) { return format == "png" || format == "pdf"; }
@@ -83,6 +91,16 @@ std::string default_view(const GraphOptions& options, std::size_t sagas, bool as
   return asyncapi ? "services" : "saga";
 }
 
+std::string diagram(const GraphOptions& options, graph::Drawing drawing) {
+  const auto& format = options.format;
+  if (!options.title.empty()) drawing.title = options.title;
+  if (format == "dot") return graph::as_dot(drawing);
+  if (format == "graphml") return graph::as_graphml(drawing);
+  if (format == "png") return graph::as_png(drawing);
+  if (format == "pdf") return graph::as_pdf(drawing);
+  return format == "mermaid" ? graph::as_mermaid(drawing) : graph::as_svg(drawing);
+}
+
 std::string picture(const GraphOptions& options, const checker::Graph& graph, const GraphInput& source) {
   const auto sagas = checker::sagas(graph);
   const auto& format = options.format;
@@ -105,12 +123,11 @@ std::string picture(const GraphOptions& options, const checker::Graph& graph, co
   }
   auto drawing = draw_view(request, graph, source.views, sagas, source.check);
   drawing.caption = source.caption;
-  if (format == "text") return connections_text(drawing);
-  if (format == "dot") return graph::as_dot(drawing);
-  if (format == "graphml") return graph::as_graphml(drawing);
-  if (format == "png") return graph::as_png(drawing);
-  if (format == "pdf") return graph::as_pdf(drawing);
-  return format == "mermaid" ? graph::as_mermaid(drawing) : graph::as_svg(drawing);
+  if (request.for_picture && !source.name.empty()) {
+    if (graph::is_overview(drawing)) drawing.title = source.name + ": " + drawing.title;
+    if (drawing.title == "services") drawing.title = source.name;
+  }
+  return format == "text" ? connections_text(drawing) : diagram(options, std::move(drawing));
 }
 
 /// A drawing of some participants looks complete: tells who is missing.
@@ -127,12 +144,30 @@ void warn_of_absent_participants(const checker::Graph& graph) {
               << "\n";
 }
 
-void write_picture(const GraphOptions& options, const contract::Model& model, const GraphInput& source) {
-  const checker::Graph graph(model);
-  const auto drawn = picture(options, graph, source);
+void write_drawn(const GraphOptions& options, const std::string& drawn) {
   // Names in the contracts must not control the terminal.
   const bool verbatim = options.format == "html" || is_binary_format(options.format);
   write_output(options.output, verbatim ? drawn : terminal::printable_lines(drawn), options.contracts.paths);
+}
+
+void write_picture(const GraphOptions& options, const contract::Model& model, const GraphInput& source) {
+  write_drawn(options, picture(options, checker::Graph(model), source));
+}
+
+/// Returns false if the input is not a server without contracts, or the view is another one.
+bool write_observed_saga(const GraphOptions& options) {
+  const bool selects_messages = !options.correlate.empty() || !options.window.is_open();
+  const bool is_wanted = options.request.view == "saga" || (options.request.view.empty() && selects_messages);
+  const auto server = is_wanted ? options.contracts.server_without_contracts() : std::nullopt;
+  if (!server && selects_messages)
+    throw std::runtime_error("--correlate, --from and --to need --view saga, and a NATS server without contracts");
+  if (!server) return false;
+  const auto& format = options.format;
+  if (format == "html" || format == "sequence" || format == "plantuml")
+    throw std::runtime_error("--format " + format + " needs a declared saga; use text, svg, png, pdf, dot, mermaid or graphml");
+  const auto saga = observe_saga(*server, options.window, options.correlate);
+  write_drawn(options, format == "text" ? saga.text : diagram(options, saga.drawing));
+  return true;
 }
 
 void refuse_conflicting_options(const GraphOptions& options) {
@@ -155,6 +190,7 @@ void refuse_conflicting_options(const GraphOptions& options) {
 
 int run(const GraphOptions& options) {
   refuse_conflicting_options(options);
+  if (write_observed_saga(options)) return 0;
   const auto input = options.contracts.load_asyncapi();
   auto caption = input.account.caption;
   for (auto& line : caption) line = terminal::printable(line);
@@ -165,7 +201,7 @@ int run(const GraphOptions& options) {
     std::cerr << checker::as_text(asyncapi::gaps_in_design(*design), false);
     const auto check = [&](const checker::Graph&) { return asyncapi::check_design(*design); };
     const graph::ViewOptions views{true, design->domains, options.group_by, design->assumed};
-    write_picture(options, design->model, {check, design->comments, views, design->protocols, caption});
+    write_picture(options, design->model, {check, design->comments, views, design->protocols, caption, design->name});
     return 0;
   }
   const auto contracts = options.contracts.load();
@@ -189,6 +225,7 @@ void add_graph(CLI::App& app, int& exit_code) {
       "contracts. Pictures and HTML need Graphviz. PNG and PDF also need rsvg-convert.\n\n"
       "  quadrille graph orders.yaml billing.json -o services.svg\n"
       "  quadrille graph nats://127.0.0.1:4222 -o observed.svg            from streams and consumers\n"
+      "  quadrille graph nats://127.0.0.1:4222 --view saga -o saga.svg    from the messages\n"
       "  quadrille graph asyncapi/ --group-by owner -o overview.png       a large system, in groups\n"
       "  quadrille graph asyncapi/ --view service:billing:2 -o billing.pdf\n"
       "  quadrille graph asyncapi/ --view downstream:OrderPlaced          everything that an event can cause\n"
@@ -209,7 +246,7 @@ void add_graph(CLI::App& app, int& exit_code) {
       "in a picture of more than 20");
   command
       ->add_option("--group-by", options->group_by,
-                   "How the overview groups services; default: the first of domain, owner and folder that most "
+                   "How pictures group services; default: the first of domain, owner and folder that most "
                    "services share with another, or else name, which makes alphabetical groups")
       ->check(CLI::IsMember({"domain", "owner", "folder", "name"}));
   command->add_flag_callback(
@@ -219,6 +256,10 @@ void add_graph(CLI::App& app, int& exit_code) {
                     "Give each participant a column (pictures of a saga)");
   command->add_flag("--hide-failures", options->request.presentation.hide_failures, "Leave out failure paths");
   command->add_flag("--hide-timeouts", options->request.presentation.hide_timeouts, "Leave out timeout paths");
+  command->add_option("--title", options->title, "Heading of the picture; default: the name of the system or the view");
+  command->add_option("--correlate", options->correlate,
+                      std::string(correlate_help) + "; default for an observed saga: the id that most messages share");
+  add_window(*command, options->window, "For an observed saga, only messages stored");
   command->add_option("--scenario", options->scenario, "One scenario by name; default: all (sequence and plantuml)");
   command
       ->add_option("--format", options->format,

@@ -297,6 +297,10 @@ int replay_list(ReplayOptions options, bool has_sequence) {
 
 int run_replay(ReplayOptions options, bool lists, bool has_sequence) {
   if (names_case_file(options.saga)) options.case_file = std::exchange(options.saga, {});
+  if (options.saga == ">" || options.saga.ends_with(".>") || options.saga.find(".*") != std::string::npos) {
+    options.list.subjects.push_back(std::exchange(options.saga, {}));
+    lists = true;
+  }
   const bool has_saga = !options.saga.empty() || !options.case_file.empty();
   auto& participants = options.programs.participants;
   auto& jetstreams = options.list.jetstreams;

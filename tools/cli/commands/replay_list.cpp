@@ -2,6 +2,8 @@
 
 #include "checker/asyncapi/account.hpp"
 #include "checker/asyncapi/observe/sample.hpp"
+#include "checker/subject_pattern.hpp"
+#include "cli/commands/grouped_lines.hpp"
 #include "cli/commands/source_arguments.hpp"
 #include "core/base64.hpp"
 #include "core/envelope.hpp"
@@ -10,14 +12,12 @@
 #include "core/utf8.hpp"
 #include "jetstream/merged_reader.hpp"
 #include "jetstream/tool_settings.hpp"
-#include "local_servers/embedded/child_process.hpp"
 #include "replay/casefile/report_text.hpp"
 #include "replay/personal.hpp"
 #include "support/terminal/table.hpp"
 
 #include <algorithm>
 #include <fnmatch.h>
-#include <fstream>
 #include <iostream>
 #include <utility>
 
@@ -31,37 +31,9 @@ bool passes(const std::vector<std::string>& filter, std::initializer_list<const 
   return filter.empty();
 }
 
-/// Groups lines on disk with sort(1), so that memory does not grow with their number.
-class GroupedLines {
- public:
-  /// No argument contains a control character. The title of a group is that of its first line.
-  void add(const std::string& group, const std::string& title, const std::string& line) {
-    if (!(unsorted_ << group << '\t' << title << '\t' << line << '\n')) fail();
-  }
-
-  void print(bool with_titles) {
-    if (!unsorted_.flush()) fail();
-    embedded::ChildProcess sort(
-        {.arguments = {"sort", "-s", "-t\t", "-k1,1", "-S32M", "-T", folder_.path(), "-o", file_, file_},
-         .environment = {{"LC_ALL", "C"}}});
-    if (sort.wait(std::chrono::days(1)) != 0) fail();
-    std::ifstream sorted(file_);
-    std::optional<std::string> current;
-    for (std::string group, title, line; getline(getline(getline(sorted, group, '\t'), title, '\t'), line);) {
-      if (std::exchange(current, group) != group && with_titles) std::cout << '\n' << title << '\n';
-      std::cout << line << '\n';
-    }
-  }
-
- private:
-  [[noreturn]] void fail() const {
-    throw std::runtime_error("--group: cannot sort " + file_ + "; set TMPDIR to a folder with room for the output");
-  }
-
-  const embedded::TemporaryFolder folder_;
-  const std::string file_ = folder_.path() / "lines";
-  std::ofstream unsorted_{file_};
-};
+bool matches_subject(const std::vector<std::string>& filters, const std::string& subject) {
+  return std::ranges::any_of(filters, [&](const std::string& filter) { return checker::covers(filter, subject); });
+}
 
 class MessagePrinter {
  public:
@@ -80,12 +52,15 @@ class MessagePrinter {
   void take(const std::string& stream, const Delivery& delivery) {
     ++read_;
     const auto& message = delivery.message;
-    auto sample = observe::read_sample(message);
+    if (!options_.subjects.empty() && !matches_subject(options_.subjects, message.subject)) return;
+    const observe::MessageFields fields(message);
+    auto sample = fields.sample();
     if (sample.type.empty() && message.payload.find("\"specversion\"") != std::string::npos) ++malformed_;
     if (sample.type.empty()) sample.type = message.subject;
     const auto& source = sample.source;
     if (!passes(options_.participants, {source.c_str(), source.c_str() + (source.find_last_of("/:") + 1)}) ||
-        !passes(options_.types, {sample.type.c_str(), short_name(sample.type).c_str(), message.subject.c_str()}))
+        !(passes(options_.types, {sample.type.c_str(), short_name(sample.type).c_str(), message.subject.c_str()}) ||
+          matches_subject(options_.types, message.subject)))
       return;
     // An event that lacks some of its headers can still have personal fields.
     const bool own = message.headers.contains("ce-hops") || message.headers.contains("ce-contract") ||
@@ -93,12 +68,17 @@ class MessagePrinter {
     std::optional<std::string> payload;
     if (!options_.correlate.empty()) {
       payload = own ? decoded(message) : message.payload;
-      sample.correlation = observe::read_value(message.headers, *payload, options_.correlate);
+      sample.correlation =
+          own ? observe::MessageFields({message.subject, message.headers, *payload}).value(options_.correlate)
+              : fields.value(options_.correlate);
       if (sample.correlation.empty()) ++uncorrelated_;
     } else if (sample.correlation.empty()) {
-      sample.correlation = sample.key;
+      sample.correlation = sample.key.empty() ? sample.trace : sample.key;
     }
-    if (!passes(options_.keys, {sample.key.c_str(), sample.correlation.c_str(), sample.id.c_str()})) return;
+    const auto is_wanted = [&](const auto& identifier) { return passes(options_.keys, {identifier.second.c_str()}); };
+    if (!passes(options_.keys, {sample.key.c_str(), sample.correlation.c_str(), sample.id.c_str()}) &&
+        (own || !options_.correlate.empty() || std::ranges::none_of(fields.identifiers(), is_wanted)))
+      return;
     ++shown_;
     if (!payload) payload = own ? decoded(message) : message.payload;
     const auto key = key_text(sample, own);
@@ -110,14 +90,14 @@ class MessagePrinter {
       groups_->add(json_text(sample.correlation),
                    terminal::printable(sample.correlation.empty()          ? "(no correlation)"
                                        : own && options_.correlate.empty() ? key
-                                                                           : sample.correlation),
-                   line);
+                                                                           : sample.correlation) +
+                       '\t' + line);
     else
       std::cout << line << '\n';
   }
 
   [[nodiscard]] int finish(const std::string& where) {
-    if (groups_) groups_->print(!options_.json);
+    if (groups_) print_groups(*groups_);
     if (uncorrelated_ > 0)
       std::cerr << "note: found no header or JSON member " << options_.correlate << " in "
                 << asyncapi::count_of(uncorrelated_, "message") << "\n";
@@ -131,6 +111,16 @@ class MessagePrinter {
   }
 
  private:
+  /// Each line begins with a title and a tab. The title of a group is that of its first line.
+  void print_groups(GroupedLines& groups) const {
+    std::optional<std::string> current;
+    groups.each([&](const std::string& group, const std::string& line) {
+      const auto tab = line.find('\t');
+      if (std::exchange(current, group) != group && !options_.json) std::cout << '\n' << line.substr(0, tab) << '\n';
+      std::cout << line.substr(tab + 1) << '\n';
+    });
+  }
+
   static std::string row(std::vector<std::string> cells) {
     for (auto& cell : cells) cell = cell.empty() ? "-" : to_text(cell);
     return terminal::fixed_row(cells, {27, 11, 20, 12});
@@ -212,15 +202,16 @@ CLI::App* ListOptions::add_to(CLI::App& command, archive::Window& window) {
   };
   add_window(*list, window, "Only messages stored");
   add("--type", types, "Only this event type or NATS subject, with * for any text");
-  add("--key", keys, "Only this business key, correlation id or event id");
+  add("--subject", subjects, "Only this NATS subject, with * for one token and > for the rest");
+  add("--key", keys, "Only this business key, correlation id, trace id or event id");
   add("--jetstream", jetstreams,
       "JetStream stream to read instead of Quadrille's events or, without those, all streams")
       ->check([](const std::string& name) {
         return name.empty() || name.find_first_of(" \t\r\n.*>") != std::string::npos
-                   ? "expected the name of a stream; select subjects with --type"
+                   ? "expected the name of a stream; select subjects with --subject"
                    : "";
       });
-  list->add_option("--correlate", correlate, "Header or JSON member that has the correlation id, such as order.id");
+  list->add_option("--correlate", correlate, correlate_help);
   list->add_flag("--group", group, "Group the messages by saga or correlation id");
   return list;
 }

@@ -12,11 +12,16 @@
 
 namespace quadrille::tool {
 
+inline constexpr const char* correlate_help =
+    "Header, JSON member or subject token that has the correlation id, such as order.id or subject:2; separate "
+    "alternatives by commas";
+
 /// The messages that `replay` lists. A message must match one value of each filter that has values.
 struct ListOptions {
   std::vector<std::string> jetstreams;
   std::vector<std::string> participants;
   std::vector<std::string> types;
+  std::vector<std::string> subjects;
   std::vector<std::string> keys;
   std::string correlate;
   bool group = false;

@@ -1,5 +1,6 @@
 #include "checker/asyncapi/observe/describe.hpp"
 
+#include "checker/asyncapi/application.hpp"
 #include "checker/asyncapi/observe/flows.hpp"
 #include "core/lower_case.hpp"
 
@@ -46,6 +47,8 @@ std::string document_of(const std::string& name, const ServiceFlows& service) {
       channels[key]["bindings"]["nats"] = ordered_json::object();
       operations[key]["action"] = action;
       operations[key]["channel"]["$ref"] = "#/channels/" + key;
+      if (action == "send" && service.guesses.contains(use))
+        operations[key][asyncapi::guess_key] = service.guesses.at(use);
     }
   ordered_json document{{"asyncapi", "3.0.0"}, {"info", info}, {"channels", channels}, {"operations", operations}};
   for (const auto& [cause, effects] : service.effects)
@@ -81,14 +84,16 @@ asyncapi::Account account_of(const Facts& facts, const std::map<std::string, Ser
                     "because $JS.API.CONSUMER.LIST.* was refused or not answered");
   account.leave_out("the messages of " + count_of(facts.unsampled.size(), "stream"), facts.unsampled,
                     "because $JS.API.STREAM.MSG.GET.* was refused or not answered");
-  account.unread = facts.unlisted.size() + facts.unsampled.size();
+  account.unread = facts.unlisted;
+  for (const auto& stream : facts.unsampled)
+    if (std::ranges::count(facts.unlisted, stream) == 0) account.unread.push_back(stream);
   return account;
 }
 
 }  // namespace
 
 asyncapi::Observation describe(const Facts& facts, const std::string& server) {
-  const auto services = find_flows(facts);
+  const auto services = find_flows(facts).services;
   if (services.empty())
     throw std::runtime_error(server +
                              " has no contracts and no streams of messages; check the NATS account and --nats-domain");

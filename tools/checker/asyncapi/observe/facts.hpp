@@ -21,6 +21,9 @@ struct Stream {
   std::vector<std::string> stored_subjects;  ///< those, and the ones that it copies from other streams
   std::vector<Durable> consumers = {};
   std::vector<Sample> samples = {};
+  bool removes_handled = false;  ///< a work queue, or a stream with interest retention
+  TimePoint stored_since = {};   ///< older messages may have expired
+  TimePoint sampled_since = {};  ///< the sample has all later messages
 };
 
 /// What a JetStream server shows of the system that uses it.

@@ -1,10 +1,10 @@
 #include "checker/asyncapi/observe/flows.hpp"
 
+#include "checker/asyncapi/observe/guesses.hpp"
 #include "checker/asyncapi/observe/service_names.hpp"
 #include "checker/subject_pattern.hpp"
 
 #include <algorithm>
-#include <sstream>
 
 namespace quadrille::observe {
 namespace {
@@ -12,12 +12,7 @@ namespace {
 using Tokens = std::vector<std::string>;
 using Services = std::map<std::string, ServiceFlows>;
 
-Tokens split_subject(const std::string& subject) {
-  Tokens tokens;
-  std::istringstream parts(subject);
-  for (std::string token; std::getline(parts, token, '.');) tokens.push_back(token);
-  return tokens;
-}
+Tokens split_subject(const std::string& subject) { return split_at('.', subject); }
 
 std::string join_subject(const Tokens& tokens) {
   std::string subject;
@@ -41,13 +36,6 @@ std::string intersection(const std::string& one, const std::string& other) {
   return join_subject(own);
 }
 
-/// A sampled message, once its sender and its kind are known.
-struct Sighting {
-  const Sample* sample = nullptr;
-  std::string sender;
-  Use use;
-};
-
 /// Adds the senders and receivers of streams. A stream and its mirrors have the same subjects, so a message that is
 /// sampled in one of them reaches the consumers of all.
 class FlowFinder {
@@ -69,10 +57,10 @@ class FlowFinder {
       const auto& [sender, type, length] = kind;
       const auto varies = varying_tokens(samples, length, !type.empty());
       for (const auto* sample : samples) {
-        const auto address = widened(stream, sample->subject, varies);
+        const auto address = widened(stream, *sample, varies);
         const Use use{type.empty() ? address : type, address};
         add_use(sender, use);
-        sightings.push_back({sample, sender, use});
+        sightings.push_back({sample, &stream, sender, use});
       }
     }
   }
@@ -125,12 +113,13 @@ class FlowFinder {
   }
 
   /// A token stays if * in its place would reach other services, or leave the stream.
-  [[nodiscard]] std::string widened(const Stream& stream, const std::string& subject,
-                                    const std::vector<bool>& varies) const {
-    const auto receivers = receivers_of(subject);
-    auto tokens = split_subject(subject);
+  [[nodiscard]] std::string widened(const Stream& stream, const Sample& sample, const std::vector<bool>& varies) const {
+    const auto receivers = receivers_of(sample.subject);
+    auto tokens = split_subject(sample.subject);
     for (std::size_t i = 0; i < tokens.size(); ++i) {
-      if (!varies[i] && !is_identifier(tokens[i])) continue;
+      const bool is_key =
+          std::ranges::any_of(sample.identifiers, [&](const auto& id) { return id.second == tokens[i]; });
+      if (!varies[i] && !is_key && !is_identifier(tokens[i])) continue;
       auto wider = tokens;
       wider[i] = "*";
       const auto pattern = join_subject(wider);
@@ -174,7 +163,7 @@ void add_causation(const std::vector<Sighting>& sightings, Services& services) {
     auto& known = by_id.try_emplace(sighting.sample->id, &sighting).first->second;
     if (known != nullptr && (known->sender != sighting.sender || known->use.name != sighting.use.name)) known = nullptr;
   }
-  for (const auto& [sample, sender, use] : sightings) {
+  for (const auto& [sample, stream, sender, use] : sightings) {
     const auto found = by_id.find(sample->cause);
     // By convention, the first message of a conversation is its own cause.
     if (found == by_id.end() || found->second == nullptr || sample->source.empty() || sample->cause == sample->id)
@@ -192,16 +181,29 @@ void add_causation(const std::vector<Sighting>& sightings, Services& services) {
 
 }  // namespace
 
-Services find_flows(const Facts& facts) {
-  Services services;
+std::string Flows::name_of(const Sample& sample, const std::string& key) const {
+  if (!sample.type.empty()) return sample.type;
+  auto tokens = split_subject(sample.subject);
+  for (const auto& [name, service] : services)
+    for (const auto& use : service.sends)
+      if (use.name == use.address && !use.name.ends_with('>') && checker::covers(use.address, sample.subject))
+        tokens = split_subject(use.address);
+  std::ranges::replace_if(tokens, [&](const std::string& token) { return token == key || is_identifier(token); }, "*");
+  return join_subject(tokens);
+}
+
+Flows find_flows(const Facts& facts) {
+  Flows flows;
   std::vector<Sighting> sightings;
-  FlowFinder finder(facts, services);
+  FlowFinder finder(facts, flows.services);
   for (const auto& stream : facts.streams) {
     finder.add_samples(stream, sightings);
     finder.add_unseen_subjects(stream);
   }
-  add_causation(sightings, services);
-  return services;
+  add_causation(sightings, flows.services);
+  std::erase_if(sightings, [](const Sighting& one) { return one.stream->subjects.empty(); });  // copies
+  add_guesses(sightings, flows);
+  return flows;
 }
 
 }  // namespace quadrille::observe

@@ -21,9 +21,25 @@ struct ServiceFlows {
   std::set<Use> receives;
   std::map<std::string, std::set<std::string>> effects;  ///< the names of the messages that a received one has caused
   std::set<std::string> consumers;
+  std::map<Use, std::string> guesses;  ///< why it is taken to send a message that names no sender
 };
 
-/// By the name of the service.
-[[nodiscard]] std::map<std::string, ServiceFlows> find_flows(const Facts& facts);
+struct Flows {
+  std::map<std::string, ServiceFlows> services;  ///< by name
+  std::string correlation;                       ///< see propose_correlation()
+
+  /// The type of a message, or else its subject with * for ids, as in the uses. `key` is its correlation id.
+  [[nodiscard]] std::string name_of(const Sample& sample, const std::string& key) const;
+};
+
+/// A sampled message, once its sender and its kind are known.
+struct Sighting {
+  const Sample* sample = nullptr;
+  const Stream* stream = nullptr;
+  std::string sender;
+  Use use;
+};
+
+[[nodiscard]] Flows find_flows(const Facts& facts);
 
 }  // namespace quadrille::observe

@@ -1,6 +1,7 @@
 #include "checker/asyncapi/observe/server.hpp"
 
 #include "core/base64.hpp"
+#include "core/time_text.hpp"
 #include "jetstream/header_block.hpp"
 
 #include <nlohmann/json.hpp>
@@ -29,7 +30,8 @@ Value field(const json& object, const char* name) {
   return object.contains(name) && !object[name].is_null() ? object[name].get<Value>() : Value();
 }
 
-/// The entries of all pages. Empty if a page is not answered.
+/// The entries of all pages. Empty if a page is not answered. An entry that is offline has only its name, and the
+/// member `missing`.
 std::optional<std::vector<json>> list_all(const jetstream::ServerApi& api, const std::string& subject,
                                           const char* key) {
   std::vector<json> all;
@@ -38,6 +40,8 @@ std::optional<std::vector<json>> list_all(const jetstream::ServerApi& api, const
     if (!page.is_object() || page.contains("error")) return std::nullopt;
     const auto entries = field<std::vector<json>>(page, key);
     std::ranges::copy_if(entries, std::back_inserter(all), [](const json& one) { return one.contains("config"); });
+    for (const auto& name : field<std::vector<std::string>>(page, "missing"))
+      all.push_back({{"config", {{"name", name}}}, {"missing", true}});
     offset += entries.size();
     if (entries.empty() || offset >= field<std::size_t>(page, "total")) return all;
   }
@@ -45,7 +49,7 @@ std::optional<std::vector<json>> list_all(const jetstream::ServerApi& api, const
 
 void add_consumers(const jetstream::ServerApi& api, Stream& stream, Facts& facts) {
   const auto listed = list_all(api, "CONSUMER.LIST." + stream.name, "consumers");
-  if (!listed) {
+  if (!listed || std::ranges::any_of(*listed, [](const json& info) { return info.contains("missing"); })) {
     facts.unlisted.push_back(stream.name);
     return;
   }
@@ -81,8 +85,12 @@ class Sampler {
     for (const auto& subject : subjects_to_sample(state))
       if (requests_left_ > for_newest) get({{"last_by_subj", subject}});
     const auto first = std::max<std::uint64_t>(field<std::uint64_t>(state, "first_seq"), 1);
-    for (auto sequence = field<std::uint64_t>(state, "last_seq"); sequence >= first && can_go_on(); --sequence)
+    if (first > 1) stream_.stored_since = from_rfc3339(field<std::string>(state, "first_ts")).value_or(TimePoint());
+    auto sequence = field<std::uint64_t>(state, "last_seq");
+    for (; sequence >= first && can_go_on(); --sequence)
       if (!sequences_.contains(sequence)) get({{"seq", sequence}});
+    const bool is_partial = sequence >= first && !stream_.samples.empty();
+    stream_.sampled_since = is_partial ? stream_.samples.back().stored_at : stream_.stored_since;
     return answers_;
   }
 
@@ -106,15 +114,18 @@ class Sampler {
     if (!can_go_on()) return;
     --requests_left_;
     const auto answer = ask(api_, "STREAM.MSG.GET." + stream_.name, request);
-    answers_ = answer.is_object();
+    answers_ = answer.is_object() && field<int>(field<json>(answer, "error"), "code") < 500;
     if (!answer.contains("message")) return;
     const auto& message = answer["message"];
     const auto headers = from_base64(field<std::string>(message, "hdrs")).value_or("");
     const auto payload = from_base64(field<std::string>(message, "data")).value_or("");
     bytes_ += headers.size() + payload.size();
-    if (sequences_.insert(field<std::uint64_t>(message, "seq")).second)
-      stream_.samples.push_back(
-          read_sample({field<std::string>(message, "subject"), jetstream::parse_header_block(headers), payload}));
+    if (!sequences_.insert(field<std::uint64_t>(message, "seq")).second) return;
+    const Message stored{field<std::string>(message, "subject"), jetstream::parse_header_block(headers), payload};
+    const MessageFields fields(stored);
+    auto& sample = stream_.samples.emplace_back(fields.sample());
+    sample.identifiers = fields.identifiers();
+    sample.stored_at = from_rfc3339(field<std::string>(message, "time")).value_or(TimePoint());
   }
 
   const jetstream::ServerApi& api_;
@@ -185,7 +196,8 @@ std::optional<std::vector<std::string>> foreign_streams(const jetstream::ServerA
   };
   std::vector<std::string> names;
   for (const auto& [name, info] : infos)
-    if (info["config"].contains("subjects") || !std::ranges::all_of(origins_of(info["config"]), is_listed))
+    if (info.contains("missing") || info["config"].contains("subjects") ||
+        !std::ranges::all_of(origins_of(info["config"]), is_listed))
       names.push_back(name);
   return names;
 }
@@ -196,6 +208,7 @@ Facts read_server(const jetstream::ServerApi& api) {
   for (const auto& [name, info] : infos) {
     const auto& config = info["config"];
     Stream stream{name, field<std::vector<std::string>>(config, "subjects"), stored_subjects(config, infos)};
+    stream.removes_handled = config.value("retention", "limits") != "limits";
     add_consumers(api, stream, facts);
     if (!Sampler(api, stream, infos.size()).sample(field<json>(info, "state"))) facts.unsampled.push_back(name);
     facts.streams.push_back(std::move(stream));

@@ -1,6 +1,6 @@
 #include "checker/asyncapi/observe/service_names.hpp"
 
-#include "checker/asyncapi/message_name.hpp"
+#include "checker/asyncapi/application.hpp"
 #include "checker/subject_pattern.hpp"
 #include "core/redact.hpp"
 
@@ -34,14 +34,28 @@ std::vector<std::string> significant_words(const std::string& name) {
   return words;
 }
 
+/// The name of a consumer without the words for its stream and its filters.
+std::string core_name(const Stream& stream, const Durable& consumer) {
+  auto inputs = stream.name;
+  for (const auto& filter : consumer.filters) inputs += " " + filter;
+  std::string core;
+  for (const auto& word : own_words(consumer.name, inputs)) core += (core.empty() ? "" : "-") + word;
+  return core;
+}
+
 }  // namespace
 
-bool is_identifier(std::string_view token) {
-  const auto digits =
-      static_cast<std::size_t>(std::ranges::count_if(token, [](char c) { return c >= '0' && c <= '9'; }));
-  const bool numbered = token.size() > 1 && digits > 0 && token.find_first_of("-_") != std::string_view::npos &&
-                        token.find_first_not_of("0123456789", token.find_last_of("-_") + 1) == std::string_view::npos;
-  return (digits > 0 && digits == token.size()) || numbered || (digits >= 3 && token.size() >= 8);
+std::vector<std::string> own_words(const std::string& name, const std::string& inputs) {
+  static const std::set<std::string> fillers{"consumer", "durable", "event", "group",  "handler",   "listener",
+                                             "on",       "queue",   "sub",   "worker", "subscriber"};
+  const auto singular = [](const std::string& word) {
+    return word.substr(0, word.size() - (word.ends_with('s') ? 1 : 0));
+  };
+  auto others = fillers;
+  for (const auto& word : asyncapi::split_words(inputs)) others.insert(singular(word));
+  auto words = significant_words(name);
+  std::erase_if(words, [&](const std::string& word) { return others.contains(singular(word)); });
+  return words;
 }
 
 ServiceNames::ServiceNames(const Facts& facts) : facts_(facts) {
@@ -49,6 +63,8 @@ ServiceNames::ServiceNames(const Facts& facts) : facts_(facts) {
   for (const auto& stream : facts.streams)
     for (const auto& sample : stream.samples)
       if (!parts.contains(sample.source)) parts[sample.source] = source_parts(sample.source);
+  for (const auto& stream : facts.streams)
+    for (const auto& consumer : stream.consumers) by_core_name_[core_name(stream, consumer)].insert(consumer.name);
   std::erase_if(parts, [](const auto& entry) { return entry.second.empty(); });
   std::map<std::string, std::set<std::vector<std::string>>> by_last_part;
   for (const auto& [source, own] : parts) by_last_part[own.back()].insert(own);
@@ -66,9 +82,9 @@ std::string ServiceNames::sender(const Stream& stream, const Sample& sample) con
   const auto takes = [&](const Stream& one) {
     return std::ranges::any_of(one.subjects, [&](const auto& own) { return checker::covers(own, sample.subject); });
   };
-  if (takes(stream)) return "stream " + stream.name;
+  if (takes(stream)) return asyncapi::unknown_sender_prefix + stream.name;
   const auto origin = std::ranges::find_if(facts_.streams, takes);
-  return "stream " + (origin == facts_.streams.end() ? stream.name : origin->name);
+  return asyncapi::unknown_sender_prefix + (origin == facts_.streams.end() ? stream.name : origin->name);
 }
 
 std::string ServiceNames::receiver(const Stream& stream, const Durable& consumer) const {
@@ -79,7 +95,8 @@ std::string ServiceNames::receiver(const Stream& stream, const Durable& consumer
                             [&](const auto& filter) { return checker::covers(filter, sample.subject); }))
       heard.insert(sender(stream, sample));
   const auto own = significant_words(consumer.name);
-  auto best = consumer.name;
+  const auto core = core_name(stream, consumer);
+  auto best = !core.empty() && by_core_name_.at(core).size() > 1 ? core : consumer.name;
   std::size_t best_rank = 0;
   for (const auto& [service, words] : words_) {
     if (words.empty() || words.size() > own.size()) continue;
