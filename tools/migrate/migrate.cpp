@@ -1,9 +1,9 @@
 #include "migrate/migrate.hpp"
 
 #include "core/redact.hpp"
-#include "core/sha256.hpp"
 #include "migrate/connect.hpp"
 #include "migrate/dependents.hpp"
+#include "migrate/migration_file.hpp"
 #include "migrate/service_group.hpp"
 #include "postgres/conninfo.hpp"
 #include "quadrille/error.hpp"
@@ -13,11 +13,9 @@
 #include <pqxx/pqxx>
 
 #include <algorithm>
-#include <fstream>
 #include <map>
 #include <memory>
 #include <optional>
-#include <sstream>
 #include <thread>
 #include <utility>
 
@@ -29,14 +27,6 @@ constexpr const char* bookkeeping =
     "CREATE TABLE IF NOT EXISTS quadrille.migrations ("
     "  name text PRIMARY KEY, sha256 text NOT NULL, applied_at timestamptz NOT NULL DEFAULT now());";
 
-std::string content_of(const std::filesystem::path& file) {
-  const std::ifstream input(file, std::ios::binary);
-  if (!input) throw Error(Disposition::stop, "cannot read " + file.string());
-  std::ostringstream content;
-  content << input.rdbuf();
-  return content.str();
-}
-
 std::map<std::string, std::string> recorded(pqxx::work& work) {
   std::map<std::string, std::string> checksums;
   if (work.exec("SELECT to_regclass('quadrille.migrations')")[0][0].is_null()) return checksums;
@@ -47,14 +37,14 @@ std::map<std::string, std::string> recorded(pqxx::work& work) {
 
 /// What was applied must still be there and the same, or the folder belongs to another version.
 void check_history(const std::map<std::string, std::string>& applied,
-                   const std::map<std::string, std::string>& contents) {
+                   const std::map<std::string, MigrationFile>& contents) {
   for (const auto& [name, checksum] : applied) {
     const auto content = contents.find(name);
     if (content == contents.end())
       throw Error(Disposition::stop, "migration " + name +
                                          " was applied to this database but its file is gone: use the migrations of "
                                          "the newest version that ran here (--migrations)");
-    if (sha256(content->second) != checksum)
+    if (!content->second.equal_checksums.contains(checksum))
       throw Error(Disposition::stop,
                   "migration " + name +
                       " was changed after it was applied: restore the file and put the change into a new one");
@@ -81,7 +71,7 @@ std::string oldest_transaction(pqxx::connection& connection) {
 
 /// Empty, and rolled back, if the migration could not get a lock.
 std::optional<std::vector<std::string>> apply_one(pqxx::connection& connection, pqxx::work& work,
-                                                  const std::string& name, const std::string& content) {
+                                                  const std::string& name, const MigrationFile& content) {
   std::vector<std::string> recreated;
   bool has_group = false;
   try {
@@ -90,7 +80,7 @@ std::optional<std::vector<std::string>> apply_one(pqxx::connection& connection, 
     Dependents dependents(work, name);
     // A participant's own tables are where its owner looks for them.
     if (!name.starts_with("framework/")) work.exec("SET LOCAL search_path TO DEFAULT");
-    work.exec(for_any_owner(content, has_group));
+    work.exec(for_any_owner(content.sql, has_group));
     recreated = dependents.restore();
     // A plain SET in the file must not outlive it in a pooler's server session.
     work.exec("RESET ALL; SET LOCAL search_path TO pg_catalog");
@@ -100,7 +90,7 @@ std::optional<std::vector<std::string>> apply_one(pqxx::connection& connection, 
     throw Error(Disposition::stop, "migration " + name + " failed and was rolled back: " + error.what());
   }
   work.exec("INSERT INTO quadrille.migrations (name, sha256) VALUES (" + work.quote(name) + ", " +
-            work.quote(sha256(content)) + ")");
+            work.quote(content.checksum) + ")");
   if (has_group) work.exec("GRANT SELECT ON quadrille.migrations TO quadrille_service");
   return recreated;
 }
@@ -157,8 +147,8 @@ std::vector<Migration> find(const std::filesystem::path& folder, const std::stri
 
 std::vector<std::string> apply(const std::string& database_url, const std::vector<Migration>& migrations, bool dry_run,
                                bool framework_only, const std::function<void(const std::string&)>& report) {
-  std::map<std::string, std::string> contents;
-  for (const auto& migration : migrations) contents[migration.name] = content_of(migration.file);
+  std::map<std::string, MigrationFile> contents;
+  for (const auto& migration : migrations) contents[migration.name] = read_migration(migration.file);
   auto connection = connect(database_url);
   std::vector<std::string> names;
   std::string blocked;
@@ -173,7 +163,8 @@ std::vector<std::string> apply(const std::string& database_url, const std::vecto
     check_history(applied, contents);
     std::vector<std::string> pending;
     for (const auto& migration : migrations)
-      if (!applied.contains(migration.name)) pending.push_back(migration.name);
+      if (!applied.contains(migration.name) && !contents.at(migration.name).only_reverts)
+        pending.push_back(migration.name);
     if (dry_run) return pending;
     if (pending.empty()) return names;
     if (applied.empty()) work.exec(bookkeeping);

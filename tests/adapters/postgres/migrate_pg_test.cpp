@@ -68,6 +68,32 @@ TEST_F(Migrate, GivesWayWhileABackupHoldsItsTable) {
   EXPECT_TRUE(lines[0].starts_with("payment/0002_more.sql waits for a lock")) << lines[0];
 }
 
+TEST_F(Migrate, OtherLineEndingsAreNoChange) {
+  write("payment/0001_a.sql", "CREATE TABLE a (x integer);\n");
+  write("payment/0002_b.sql", "CREATE TABLE b (x integer);\r\n");
+  apply();
+  write("payment/0001_a.sql", "CREATE TABLE a (x integer);\r\n");
+  write("payment/0002_b.sql", "CREATE TABLE b (x integer);\n");
+  EXPECT_EQ(refusal(), "applied");
+  write("payment/0001_a.sql", "CREATE TABLE a (y integer);\r\n");
+  EXPECT_NE(refusal().find("was changed"), std::string::npos);
+}
+
+TEST_F(Migrate, RunsOnlyTheUpPartOfOtherTools) {
+  write("payment/1.sql", "-- +goose Up\r\nCREATE TABLE a ();\r\n-- +goose Down\r\nDROP TABLE a;\r\n");
+  write("payment/2.sql", "-- migrate:down\nDROP TABLE b;\n-- migrate:up transaction:true\nCREATE TABLE b ();");
+  write("payment/3.sql", "\xEF\xBB\xBF-- +migrate Up\nCREATE TABLE c ();\n-- +migrate Down\nDROP TABLE c;");
+  write("payment/4.sql", "CREATE TABLE d ();\n---- create above / drop below ----\nDROP TABLE d;");
+  write("payment/5.sql", "-- Up Migration\nCREATE TABLE e ();\n-- Down Migration\nDROP TABLE e;");
+  write("payment/6.up.sql", "-- down\nCREATE TABLE f ();");
+  write("payment/6.down.sql", "DROP TABLE f;");
+  EXPECT_EQ(apply().size(), frameworks() + 6);
+  pqxx::connection connection(url_);
+  const auto tables = pqxx::nontransaction(connection).exec(
+      "SELECT string_agg(tablename, '' ORDER BY tablename) FROM pg_tables WHERE schemaname = 'public'");
+  EXPECT_STREQ(tables[0][0].c_str(), "abcdef");
+}
+
 TEST_F(Migrate, AppliesWhatIsMissingOnceAndInOrder) {
   write("payment/0001_notes.sql", "CREATE TABLE notes (x integer);");
   const auto first = apply();
