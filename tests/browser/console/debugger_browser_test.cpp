@@ -223,10 +223,10 @@ TEST_F(SagaDebugger, ShowsTheErrorOfARetryingStepUntilItIsRepaired) {
   system_.break_the_card_network("the card network is away");
   system_.place(1);
   ASSERT_TRUE(system_.await_sagas("STUCK", 1));
-  // The page of the same saga before its step was reported as stuck.
   const auto id = saga_of("o-0");
   browser_.open(system_.url() + "#/saga/" + id);
   browser_.await(select(".drawing .node.stuck"));
+  // A step retries only briefly, so a second debugger gets the saga as it was then, and as it is after a repair.
   EXPECT_EQ(browser_.evaluate(R"js((async () => {
     const {SagaDebugger} = await import('/console/debugger.js');
     const saga = await (await fetch('api/steps/)js" +
@@ -235,7 +235,8 @@ TEST_F(SagaDebugger, ShowsTheErrorOfARetryingStepUntilItIsRepaired) {
     svg.querySelector('.node.stuck').classList.remove('stuck');
     const view = new SagaDebugger(() => document.createElement('p'));
     const show = (status, error) => {
-      Object.assign(saga.steps.at(-1), {status, error});
+      const attempts = [{number: 1, at: saga.steps[0].at, running_us: null, error: null, effects: null}];
+      Object.assign(saga.steps.at(-1), {status, error, attempts});
       view.show(saga);
       return svg.querySelectorAll('.node.stuck').length + ' ' + view.root.querySelector('.attempts .error')?.textContent;
     };
