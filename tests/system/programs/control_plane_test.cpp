@@ -194,6 +194,19 @@ TEST_F(ControlPlane, FindsWhatIsStuckAndMendsItWithoutAnyDatabase) {
   EXPECT_THAT(silent.parsed()["problems"].dump(), HasSubstr("shipping is SILENT"));
 }
 
+TEST_F(ControlPlane, ListsParkedMessagesToTheirEnd) {
+  in_payments_database(
+      "INSERT INTO quadrille.waiting (consumer, message_id, category, key, version, state, reason, attempts, due_at, "
+      "subject, headers, payload, stuck, first_failed_at) SELECT CASE WHEN n % 3 = 0 THEN 'payment/exports' ELSE "
+      "'payment' END, 'm' || n, '', '', 0, 4, 'no', 1, now(), '', '', '', true, now() + n / 700 * interval "
+      "'1 microsecond' FROM generate_series(1, 2100) AS n");
+  const auto messages = listed();
+  std::set<std::string> ids;
+  for (const auto& message : messages) ids.insert(message.at("message_id").get<std::string>());
+  EXPECT_EQ(messages.size(), 2100U);
+  EXPECT_EQ(ids.size(), 2100U);
+}
+
 TEST_F(ControlPlane, SaysWhatItHasDoneWhereItFailsInTheMiddle) {
   break_the_card_network();
   in_payments_database(

@@ -21,6 +21,7 @@
 #include <iterator>
 #include <memory>
 #include <optional>
+#include <set>
 
 namespace quadrille::tool {
 namespace {
@@ -52,17 +53,31 @@ v1::ReasonClass reason_class(const std::string& name) {
   return v1::REASON_CLASS_UNSPECIFIED;
 }
 
-/// What is stuck there; a line on the error output where it cannot be asked. False then.
-bool add_stuck(const ParkedOptions& options, const Ask& asked, admin::Messages& messages, bool& more) {
-  try {
+/// Adds what is stuck at one participant, page by page. A watched list has only the first page. Sets `more` if the list
+/// is incomplete. Returns false, after a line on the error output, if the participant cannot be asked.
+bool add_stuck(const ParkedOptions& options, Ask asked, admin::Messages& messages, bool& more) try {
+  std::set<std::string> seen;
+  for (;;) {
     const auto answer = options.ask(asked);
-    for (const auto& message : answer.stuck().message()) messages.push_back({options.participant, message});
-    more = more || answer.stuck().more();
-    if (!answer.has_failure()) return true;
-    static_cast<void>(report(answer));
-  } catch (const asking::Silent& silent) {
-    std::cerr << "quadrille: " << silent.what() << "\n";
+    if (answer.has_failure()) {
+      static_cast<void>(report(answer));
+      return false;
+    }
+    const auto& page = answer.stuck();
+    const auto before = seen.size();
+    for (const auto& message : page.message())
+      if (seen.insert(message.message_id()).second) messages.push_back({options.participant, message});
+    // The first releases ignore the cursor, and repeat their first page.
+    if (!page.more() || options.watch || seen.size() == before) {
+      more = more || page.more();
+      return true;
+    }
+    auto& after = *asked.mutable_list_stuck()->mutable_after();
+    *after.mutable_first_failed_at() = page.message().rbegin()->first_failed_at();
+    after.set_message_id(page.message().rbegin()->message_id());
   }
+} catch (const asking::Silent& silent) {
+  std::cerr << "quadrille: " << silent.what() << "\n";
   return false;
 }
 
