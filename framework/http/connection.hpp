@@ -15,6 +15,7 @@
 #include <boost/beast/http.hpp>
 #include <chrono>
 #include <memory>
+#include <poll.h>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -177,11 +178,11 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     }
     request.body = std::move(from.body());
     Response refusal;
-    if (!site_.rate.allows(peer_, std::chrono::steady_clock::now())) return write(too_many());
+    request.arrived = std::chrono::steady_clock::now();
     const auto* route = site_.routes.find({from.target().data(), from.target().size()}, request, refusal);
+    if ((route == nullptr || !route->is_probe) && !site_.rate.allows(peer_, request.arrived)) return write(too_many());
     if (route == nullptr) return write(std::move(refusal));
-    if (!route->chunks)
-      return work(route->method == "POST" ? site_.post_pools.at(route->path) : *site_.pool, [route, request = std::move(request)](Site& site) { return answer(site, *route, request); });
+    if (!route->chunks) return enqueue(*route, std::move(request));
     if (site_.streams >= site_.limits.most_streams)
       return write(problem(503, "Too many streams", "Close another open page first."));
     begin_stream(*route, std::move(request));
@@ -203,14 +204,45 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     }
   }
 
-  /// Has a worker find the answer, and writes it.
-  template <class Work>
-  void work(WorkerPool& pool, Work work) {
-    pool.post([self = self(), guard = boost::asio::make_work_guard(site_.io), work]() mutable {
+  static Response overloaded() {
+    static const auto refusal = [] {
+      auto response = problem(503, "Service unavailable", "The service is overloaded. Nothing was changed; send the same request again.");
+      response.headers["Retry-After"] = "1";
+      return response;
+    }();
+    return refusal;
+  }
+
+  /// A client that has only closed its sending side looks like one that has left, so it gets a moment to be served.
+  static bool is_abandoned(int socket, RequestQueue::Time arrived) {
+    constexpr std::chrono::milliseconds grace{100};
+    pollfd watched{.fd = socket, .events = POLLRDHUP, .revents = 0};
+    return std::chrono::steady_clock::now() > arrived + grace && ::poll(&watched, 1, 0) > 0;
+  }
+
+  /// Has a worker find the answer when the route's queue allows it, and writes that answer or the refusal.
+  void enqueue(const Route& route, Request request) {
+    using Turn = RequestQueue::Turn;
+    const auto deadline = request.arrived + site_.limits.max_queue_time;
+    auto bytes = request.body.size();
+    for (const auto& [name, value] : request.headers) bytes += name.size() + value.size();
+    const auto has_left = std::bind_front(is_abandoned, socket().native_handle(), request.arrived);
+    request.is_abandoned = has_left;
+    auto finish = [self = self(), guard = boost::asio::make_work_guard(site_.io), &route,
+                   request = std::move(request)](Turn turn) mutable {
       auto& site = self->site_;
-      auto found = work(site);
-      boost::asio::post(
-          site.io, [self = std::move(self), found = std::move(found)]() mutable { self->write(std::move(found)); });
+      request.has_waited = turn != Turn::at_once;
+      const bool is_refused = turn == Turn::refused;
+      auto found = is_refused ? overloaded() : answer(site, route, request);
+      boost::asio::post(site.io, [self = std::move(self), &route, is_refused, found = std::move(found)]() mutable {
+        if (is_refused) self->site_.on_overload(route);
+        self->write(std::move(found));
+      });
+    };
+    if (!route.queue->add({deadline, bytes, std::move(finish), has_left})) return;
+    timer_.expires_at(deadline);
+    timer_.async_wait([&route, deadline](const Code& error) {
+      if (!error) route.queue->expire(deadline);
     });
   }
 
@@ -263,7 +295,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
   void begin_stream(const Route& route, Request request) {
     ++site_.streams;
     streaming_ = std::shared_ptr<void>(nullptr, [&site = site_](void*) { --site.streams; });
-    site_.pool->post([self = self(), guard = boost::asio::make_work_guard(site_.io), &route,
+    site_.pool.post([self = self(), guard = boost::asio::make_work_guard(site_.io), &route,
                                     request = std::move(request)]() mutable {
       auto& site = self->site_;
       auto refused = site.guard ? site.guard(request) : std::nullopt;
@@ -296,7 +328,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     timer_.cancel();
     site_.crowd.work_for(*this);
     if (site_.stopping) return;
-    site_.pool->post([self = self(), guard = boost::asio::make_work_guard(site_.io)]() mutable {
+    site_.pool.post([self = self(), guard = boost::asio::make_work_guard(site_.io)]() mutable {
       auto& io = self->site_.io;
       auto piece = self->next_();
       boost::asio::post(io, [self = std::move(self), piece = std::move(piece)]() mutable {

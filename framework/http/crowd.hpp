@@ -31,6 +31,7 @@ class Crowd {
   void work_for(Client& client);
 
   [[nodiscard]] std::size_t clients() const { return clients_.size(); }
+  [[nodiscard]] std::size_t max_clients() const { return most_clients_; }
   /// Of all that are waited for.
   void finish();
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <chrono>
+#include <functional>
 #include <map>
 #include <string>
 
@@ -14,6 +16,11 @@ struct Request {
   std::string body;
   std::string rest;  ///< what follows the route's path and a slash; empty for an exact route
   std::multimap<std::string, std::string> query;
+  std::chrono::steady_clock::time_point arrived{};
+  bool has_waited = false;  ///< all workers of its route were busy
+  /// Whether the request has been delayed, and its client has closed the connection. Any thread may call it until the
+  /// handler returns.
+  std::function<bool()> is_abandoned{};
 
   /// Of a name in lower case; empty where there is none.
   [[nodiscard]] std::string header(const std::string& name) const {

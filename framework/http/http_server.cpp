@@ -65,13 +65,36 @@ struct HttpServer::Impl {
       context.emplace(std::vector{tls.certificate_file, tls.key_file}, [tls] { return context_of(tls); }, tls.warn);
   }
 
+  void add(Route route, const Queue& queue) {
+    const auto& limits = site.limits;
+    // A request in a queue keeps its connection, so one queue gets only a part of the connections and the memory.
+    const RequestQueue::Capacity capacity{.workers = queue.workers > 0 ? queue.workers : limits.workers,
+                                          .requests = std::min(limits.max_queued, site.crowd.max_clients() / 4),
+                                          .bytes = limits.most_bytes / 8};
+    auto& pool = route.is_probe ? site.probe_pool : site.pool;
+    route.queue = &site.queues.try_emplace(queue.name, pool, capacity).first->second;
+    site.routes.add(std::move(route));
+  }
+
   void accept() {
     acceptor.async_accept([this](const Code& error, tcp::socket socket) {
       if (!acceptor.is_open()) return;
       if (error) return accept_later();
       begin(std::move(socket));
+      accept_backlog();
       accept();
     });
+  }
+
+  /// With one connection for each round of a busy loop, new clients would wait unseen in the kernel's backlog.
+  void accept_backlog() {
+    constexpr int max_at_once = 64;
+    for (int i = 0; i < max_at_once; ++i) {
+      Code error;
+      auto socket = acceptor.accept(error);
+      if (error) return;
+      begin(std::move(socket));
+    }
   }
 
   /// Somebody else has taken the last descriptors.
@@ -111,17 +134,22 @@ void HttpServer::always(const std::map<std::string, std::string>& headers) { imp
 
 void HttpServer::guard(Guard guard) { impl_->site.guard = std::move(guard); }
 
-void HttpServer::get(const std::string& path, Handler handler) {
-  impl_->site.routes.add({.method = "GET", .path = path, .handler = std::move(handler)});
+void HttpServer::on_overload(std::function<void(const Route&)> observer) { impl_->site.on_overload = std::move(observer); }
+
+void HttpServer::get(const std::string& path, Handler handler, const Queue& queue) {
+  impl_->add({.method = "GET", .path = path, .handler = std::move(handler)}, queue);
 }
 
-void HttpServer::get_below(const std::string& path, Handler handler) {
-  impl_->site.routes.add({.method = "GET", .path = path, .below = true, .handler = std::move(handler)});
+void HttpServer::get_below(const std::string& path, Handler handler, const Queue& queue) {
+  impl_->add({.method = "GET", .path = path, .below = true, .handler = std::move(handler)}, queue);
 }
 
-void HttpServer::post(const std::string& path, Handler handler) {
-  impl_->site.post_pools.try_emplace(path, impl_->site.limits.workers);
-  impl_->site.routes.add({.method = "POST", .path = path, .handler = std::move(handler)});
+void HttpServer::post(const std::string& path, Handler handler, std::size_t workers) {
+  impl_->add({.method = "POST", .path = path, .handler = std::move(handler)}, {"POST " + path, workers});
+}
+
+void HttpServer::probe(const std::string& path, Handler handler) {
+  impl_->add({.method = "GET", .path = path, .handler = std::move(handler), .is_probe = true}, {"probe " + path});
 }
 
 void HttpServer::stream(const std::string& path, const std::string& content_type, Chunks chunks) {
@@ -153,6 +181,7 @@ int HttpServer::start(const std::string& address, const std::string& setting) {
     acceptor.set_option(tcp::acceptor::reuse_address(true));
     acceptor.bind(where);
     acceptor.listen();
+    acceptor.non_blocking(true);
   } catch (const boost::system::system_error& error) {
     throw Error(Disposition::stop,
                 "setting " + setting + ": cannot listen on " + address + " (" + error.code().message() +
@@ -160,7 +189,6 @@ int HttpServer::start(const std::string& address, const std::string& setting) {
                 // An address or its name may appear later, as while the network starts.
                 error.code() == asio::error::access_denied ? ReasonClass::configuration : ReasonClass::technical);
   }
-  impl_->site.pool.emplace(impl_->site.limits.workers + impl_->site.limits.most_streams);
   impl_->accept();
   impl_->thread = std::thread([this] { impl_->site.io.run(); });
   return acceptor.local_endpoint().port();
@@ -180,8 +208,6 @@ void HttpServer::stop() {
     impl_->site.crowd.finish();
   });
   impl_->thread.join();  // what is worked on is answered before
-  impl_->site.pool.reset();
-  impl_->site.post_pools.clear();
 }
 
 }  // namespace quadrille::http

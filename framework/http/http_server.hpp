@@ -23,6 +23,12 @@ struct Tls {
 /// host:port or host, where only programs of this machine reach it.
 [[nodiscard]] bool is_loopback(const std::string& address);
 
+/// Where the requests of a route wait for a worker.
+struct Queue {
+  std::string name{};
+  std::size_t workers = 0;  ///< 0: Limits::workers
+};
+
 /// A small HTTP/1.1 server over Boost.Beast. Handlers run in its worker threads and may not throw. What it refuses
 /// itself has a problem body that names the limit (limits.hpp). A slow or silent client holds no thread, and goes where
 /// others need its place.
@@ -43,10 +49,17 @@ class HttpServer {
   using Guard = std::function<std::optional<Response>(const Request&)>;
   void guard(Guard guard);
 
-  void get(const std::string& path, Handler handler);
+  /// Called for each request that a queue refuses. It runs on the thread that serves all connections.
+  void on_overload(std::function<void(const Route&)> observer);
+
+  /// Routes that name the same queue share its workers.
+  void get(const std::string& path, Handler handler, const Queue& queue = {});
   /// Every path below `path` and a slash.
-  void get_below(const std::string& path, Handler handler);
-  void post(const std::string& path, Handler handler);
+  void get_below(const std::string& path, Handler handler, const Queue& queue = {});
+  /// Each POST route has its own queue, because it may wait for another system. 0 workers: Limits::workers.
+  void post(const std::string& path, Handler handler, std::size_t workers = 0);
+  /// A GET for health checks or metrics. It waits behind no other route, and the rate limit does not apply to it.
+  void probe(const std::string& path, Handler handler);
   /// An answer that goes on until the client leaves or the server stops. `chunks` begins one: what it returns is called
   /// again and again for the next piece, and comes back within a second, empty where there is nothing new.
   using Chunks = http::Chunks;

@@ -24,7 +24,11 @@ struct Limits {
 
   std::uint32_t requests_per_second = 0;  ///< of one client, by its address; 0: as many as it likes
 
-  std::size_t workers = 64;       ///< requests in progress for each POST route, and for all other routes together
+  /// How long a request waits for a worker, and how many wait in one queue.
+  std::chrono::milliseconds max_queue_time{2'000};
+  std::size_t max_queued = 1'024;
+
+  std::size_t workers = 64;       ///< requests in progress for each queue, unless its route names a number
   std::size_t most_streams = 16;  ///< answers that go on; each takes a worker of its own
 };
 

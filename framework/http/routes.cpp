@@ -26,17 +26,6 @@ std::string decoded(std::string_view text, bool plus_is_space) {
   return result;
 }
 
-void read_query(std::string_view query, std::multimap<std::string, std::string>& into) {
-  while (!query.empty()) {
-    const auto pair = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(pair.size() + 1, query.size()));
-    if (pair.empty()) continue;
-    const auto equals = std::min(pair.find('='), pair.size());
-    into.emplace(decoded(pair.substr(0, equals), true),
-                 equals == pair.size() ? std::string() : decoded(pair.substr(equals + 1), true));
-  }
-}
-
 /// The part of `path` behind the route's and a slash; nothing where it is another path.
 std::optional<std::string> rest_below(const Route& route, std::string_view path) {
   if (!path.starts_with(route.path) || path.size() < route.path.size() + 2 || path[route.path.size()] != '/')
@@ -54,10 +43,23 @@ bool has_encoded_body(const Request& request) {
 
 }  // namespace
 
+std::multimap<std::string, std::string> read_form(std::string_view text) {
+  std::multimap<std::string, std::string> values;
+  while (!text.empty()) {
+    const auto pair = text.substr(0, text.find('&'));
+    text.remove_prefix(std::min(pair.size() + 1, text.size()));
+    if (pair.empty()) continue;
+    const auto equals = std::min(pair.find('='), pair.size());
+    values.emplace(decoded(pair.substr(0, equals), true),
+                   equals == pair.size() ? std::string() : decoded(pair.substr(equals + 1), true));
+  }
+  return values;
+}
+
 const Route* Routes::find(std::string_view target, Request& request, Response& refusal) const {
   target = target.substr(0, target.find('#'));
   const auto path = target.substr(0, target.find('?'));
-  if (path.size() < target.size()) read_query(target.substr(path.size() + 1), request.query);
+  if (path.size() < target.size()) request.query = read_form(target.substr(path.size() + 1));
   request.path = decoded(path, false);
   std::string other_method;
   for (const auto& route : routes_) {

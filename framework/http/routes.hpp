@@ -15,6 +15,8 @@ using Handler = std::function<Response(const Request&)>;
 /// What it returns is called again and again for the next piece of an answer that goes on.
 using Chunks = std::function<std::function<std::string()>(const Request&)>;
 
+class RequestQueue;
+
 struct Route {
   std::string method;
   std::string path;
@@ -22,7 +24,12 @@ struct Route {
   Handler handler;
   Chunks chunks;  ///< instead of a handler
   std::string content_type;
+  RequestQueue* queue = nullptr;  ///< of a handler
+  bool is_probe = false;
 };
+
+/// The names and values of a query, or of a body of the type application/x-www-form-urlencoded.
+[[nodiscard]] std::multimap<std::string, std::string> read_form(std::string_view text);
 
 /// What is served where. Filled before it is asked; thread-safe then.
 class Routes {

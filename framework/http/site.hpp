@@ -4,6 +4,7 @@
 #include "http/crowd.hpp"
 #include "http/limits.hpp"
 #include "http/rate.hpp"
+#include "http/request_queue.hpp"
 #include "http/routes.hpp"
 
 #include <atomic>
@@ -30,9 +31,11 @@ struct Site {
   Rate rate;                ///< likewise
   Crowd crowd;
   boost::asio::io_context io{1};
-  std::optional<WorkerPool> pool;
-  /// By path. A POST may wait for another system, and must not keep other routes waiting.
-  std::map<std::string, WorkerPool> post_pools;
+  std::function<void(const Route&)> on_overload = [](const Route&) {};
+  std::map<std::string, RequestQueue> queues;  ///< by name
+  // Each keeps a thread, so probes are answered even if the system refuses further threads.
+  WorkerPool pool{SIZE_MAX};
+  WorkerPool probe_pool{SIZE_MAX};
 };
 
 }  // namespace quadrille::http

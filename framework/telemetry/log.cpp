@@ -1,10 +1,14 @@
 #include "telemetry/log.hpp"
 
+#include "core/recurring.hpp"
+#include "telemetry/repeated_lines.hpp"
+
 #include <nlohmann/json.hpp>
 #include <spdlog/sinks/stdout_color_sinks.h>
 #include <spdlog/spdlog.h>
 
 #include <array>
+#include <mutex>
 #include <utility>
 
 namespace quadrille::telemetry {
@@ -49,24 +53,56 @@ std::string on_one_line(std::string_view text) {
 }  // namespace
 
 struct Log::Sink {
+  explicit Sink(spdlog::logger its_logger) : logger(std::move(its_logger)) {}
   spdlog::logger logger;
+  std::mutex mutex;
+  RepeatedLines repeated;
+  std::once_flag counts;
+  Recurring count_writer;  ///< starts with the first counted line, so that a quiet log needs no thread
 };
 
 Log::Log(std::string participant, Level level, Format format) : participant_(std::move(participant)), format_(format) {
   // Colour is spdlog's automatic mode: on a terminal only.
   auto output = std::make_shared<spdlog::sinks::stderr_color_sink_mt>();
-  sink_ = std::make_unique<Sink>(Sink{spdlog::logger(participant_, std::move(output))});
+  sink_ = std::make_unique<Sink>(spdlog::logger(participant_, std::move(output)));
   sink_->logger.set_level(to_spdlog(level));
   sink_->logger.flush_on(spdlog::level::debug);
   sink_->logger.set_pattern(format == Format::json ? "%v" : "%Y-%m-%dT%H:%M:%S.%e %^%-5l%$ %v");
 }
 
-Log::~Log() = default;
+Log::~Log() {
+  sink_->count_writer.stop();
+  write_counts(std::chrono::steady_clock::now() + RepeatedLines::interval);
+}
 
-void Log::write(Level level, std::string_view text, const Fields& about) const {
+void Log::write_or_count(Level level, std::string_view text, const Fields& about) const {
+  if (!sink_->logger.should_log(to_spdlog(level))) return;
+  const auto now = std::chrono::steady_clock::now();
+  write_counts(now);
+  std::unique_lock lock(sink_->mutex);
+  const bool is_written = sink_->logger.should_log(spdlog::level::debug) || sink_->repeated.admit(level, text, about, now);
+  lock.unlock();
+  if (is_written) return write(level, text, about, 1);
+  std::call_once(sink_->counts, [this] {
+    sink_->count_writer.start([this] {
+      write_counts(std::chrono::steady_clock::now());
+      return std::chrono::seconds(5);
+    });
+  });
+}
+
+void Log::write_counts(std::chrono::steady_clock::time_point now) const {
+  std::unique_lock lock(sink_->mutex);
+  const auto lines = sink_->repeated.take_due(now);
+  lock.unlock();
+  for (const auto& line : lines) write(line.level, line.text, line.fields, line.count);
+}
+
+void Log::write(Level level, std::string_view text, const Fields& about, std::uint64_t count) const {
   if (!sink_->logger.should_log(to_spdlog(level))) return;
   if (format_ == Format::text) {
     std::string line = participant_ + ": " + on_one_line(text);
+    if (count > 1) line += " (the last of " + std::to_string(count) + " such lines)";
     for (const auto& [name, value] : named(about))
       if (!value->empty()) line.append(" ").append(name).append("=").append(on_one_line(*value));
     sink_->logger.log(to_spdlog(level), "{}", line);
@@ -80,6 +116,7 @@ void Log::write(Level level, std::string_view text, const Fields& about) const {
                               {"text", text}};
   for (const auto& [name, value] : named(about))
     if (!value->empty()) line[name] = *value;
+  if (count > 1) line["count"] = count;
   sink_->logger.log(to_spdlog(level), "{}",
                     line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
 }

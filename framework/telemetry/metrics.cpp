@@ -64,6 +64,8 @@ const std::map<Counter, Description>& counters() {
         "Commands by the result of their Idempotency-Key lookup.",
         {"result"},
         {{"new"}, {"replayed"}, {"in_progress"}, {"mismatch"}}}},
+      {Counter::requests_refused,
+       {"http_requests_refused_total", "Requests that got 503 before they were begun, because of overload.", {"route"}}},
       {Counter::database_reconnects,
        {"database_reconnects_total", "Reconnections to the database after a lost connection."}},
       {Counter::broker_reconnects, {"broker_reconnects_total", "Reconnections to the broker after a lost connection."}},

@@ -31,6 +31,7 @@ enum class Counter {
   deadlines_fired,       ///< step
   deadlines_late,        ///< step
   idempotency_requests,  ///< result
+  requests_refused,      ///< route
   database_reconnects,   //
   broker_reconnects,     //
 };

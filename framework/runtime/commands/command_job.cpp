@@ -30,7 +30,6 @@ std::string new_saga_id(const Engine::Context& context, const contract::Step& st
 Job::Description describe_command(const Engine::Context& context, const contract::Step& step, const std::string& key,
                                   const google::protobuf::Message& command, const CommandRequest& request,
                                   const std::optional<Deadline>& timer) {
-  constexpr std::chrono::seconds max_queue_time{10};
   const auto request_key = step.name + "\x1f" + request.idempotency_key;
   return {.id = request_key + "\x1f" + request.hash,
           .key = key,
@@ -42,7 +41,7 @@ Job::Description describe_command(const Engine::Context& context, const contract
                   .step = step.name,
                   .trace = trace_id(request.trace_context)},
           .isolate = timer || !step.continues.empty(),  // its wait is read from committed events
-          .start_by = timer ? Instant::max() : context.clock.steady() + max_queue_time};
+          .start_by = timer ? Instant::max() : context.clock.steady() + request.patience};
 }
 
 /// Whether a step that recorded no event may have changed something.
@@ -121,8 +120,12 @@ bool CommandJob::admit(JobRows& rows) {
   }
   if (refusal_ || !earlier_key_.empty()) return false;
   if (!needs_run() && !state.not_admitted) return true;  // only its result is left to record
-  return join_earlier_attempt(rows) &&
-         (step_.declared->continues.empty() || about.aggregates.empty() || join_saga(rows.transaction));
+  if (!join_earlier_attempt(rows)) return false;
+  if (!has_earlier_attempt_ && request_.is_abandoned && request_.is_abandoned()) {
+    refusal_ = unavailable("The client closed its connection while the request waited. Nothing was changed.");
+    return false;
+  }
+  return step_.declared->continues.empty() || about.aggregates.empty() || join_saga(rows.transaction);
 }
 
 bool CommandJob::join_earlier_attempt(const JobRows& rows) {
@@ -309,7 +312,7 @@ http::Response CommandJob::response() const {
   auto fields = about.log;
   fields.saga = cause_.saga_id;
   if (!events.empty()) fields.event = events.front().id;
-  context_.log.info("command accepted", fields);
+  context_.log.record(telemetry::Level::info, "command accepted", fields);
   return {stored_.status, stored_.response, content_type, {}};
 }
 

@@ -19,6 +19,9 @@ struct CommandRequest {
   std::string caller_traceparent = {};
   bool key_is_generated = false;  ///< the command came with an empty key field
   std::string saga_id = {};       ///< for a rerun: the id that the saga had, instead of a new one
+  /// How much longer it may wait for its key or its step limit.
+  std::chrono::milliseconds patience = std::chrono::seconds(10);
+  std::function<bool()> is_abandoned = {};  ///< see http::Request; may be empty
 };
 
 /// For a command that the program itself submits.

@@ -26,6 +26,7 @@ using http::Request;
 using http::Response;
 
 constexpr const char* sagas_path = "/quadrille/sagas";
+constexpr std::chrono::seconds patience_under_overload{4};
 
 }  // namespace
 
@@ -37,20 +38,18 @@ EdgeService::EdgeService(const Part& part, const Edge& edge, Store& store, Comma
       commands_(commands),
       clock_(clock),
       log_(log),
-      settings_(settings),
-      view_places_(settings_.most_at_once) {}
+      settings_(settings) {}
 
-template <class Work>
-Response EdgeService::in_turn(Places& places, std::chrono::seconds patience, const Work& work) {
-  const auto place = places.take(patience);
-  if (!place) return unavailable("The service is overloaded. Nothing was changed; send the same request again.");
-  MessagePtr asked;  // as soon as it is read; errors may repeat what it holds
-  try {
-    return work(asked);
-  } catch (...) {
-    const auto failure = current_failure("");
-    return response_to(failure, asked ? without_personal(failure.reason, *asked) : failure.reason, log_);
-  }
+http::Handler EdgeService::guarded(std::function<Response(const Request&, MessagePtr&)> work) const {
+  return [this, work = std::move(work)](const Request& request) {
+    MessagePtr asked;  // as soon as it is read; errors may repeat what it holds
+    try {
+      return work(request, asked);
+    } catch (...) {
+      const auto failure = current_failure("");
+      return response_to(failure, asked ? without_personal(failure.reason, *asked) : failure.reason, log_);
+    }
+  };
 }
 
 void EdgeService::serve(http::HttpServer& server) {
@@ -61,24 +60,19 @@ void EdgeService::serve(http::HttpServer& server) {
       throw Error(Disposition::stop,
                   "webhook " + route.path +
                       " needs `id`, the place of the delivery id, and `verify`, a function that checks the signature");
-    auto& places = command_places_.try_emplace(route.path, max_commands).first->second;
-    server.post(route.path, [this, &route, &places](const Request& request) {
-      return in_turn(places, std::chrono::seconds(2),
-                     [&](MessagePtr& asked) { return with_policy_link(command(route, request, asked)); });
-    });
+    server.post(route.path, guarded([this, &route](const Request& request, MessagePtr& asked) {
+      return with_policy_link(command(route, request, asked));
+    }), max_commands);
   }
   if (!edge_.commands().empty())
-    server.get_below(sagas_path, [this](const Request& request) {
-      return in_turn(saga_places_, std::chrono::seconds(2),
-                     [&](MessagePtr&) { return saga(request.asked("key"), request.rest, request); });
-    });
+    server.get_below(sagas_path, guarded([this](const Request& request, MessagePtr&) {
+      return saga(request.asked("key"), request.rest, request);
+    }), {sagas_path, max_commands});
   server.get(idempotency_policy_path, [](const Request&) { return idempotency_policy(); });
   // Before the views, so that a list at /orders/open is not taken for the order "open".
   for (const auto& route : edge_.lists()) serve_list(server, route);
   for (const auto& route : edge_.views())
-    server.get_below(route.path, [this, &route](const Request& request) {
-      return in_turn(view_places_, std::chrono::seconds(10), [&](MessagePtr&) { return view(route, request); });
-    });
+    server.get_below(route.path, guarded([this, &route](const Request& request, MessagePtr&) { return view(route, request); }), reads_);
 }
 
 void EdgeService::serve_list(http::HttpServer& server, const Edge::ListRoute& route) {
@@ -91,18 +85,21 @@ void EdgeService::serve_list(http::HttpServer& server, const Edge::ListRoute& ro
     if (error.disposition() == Disposition::stop) throw;
     log_.warn("list " + route.path + " is served without a check of its statement: " + error.what());
   }
-  server.get(route.path, [this, list](const Request& request) {
+  server.get(route.path, guarded([this, list](const Request& request, MessagePtr& query) {
     if (auto refusal = check_caller(request, settings_.caller_header)) return *refusal;
-    return in_turn(view_places_, std::chrono::seconds(10),
-                   [&](MessagePtr& query) { return list.page(request, query); });
-  });
+    return list.page(request, query);
+  }), reads_);
 }
 
 Response EdgeService::command(const Edge::CommandRoute& route, const Request& request, MessagePtr& command) {
   command = route.make();
-  const auto result = parse_command_request(route, request, settings_.caller_header, *command);
+  auto result = parse_command_request(route, request, settings_.caller_header, *command);
   if (const auto* refusal = std::get_if<Response>(&result)) return *refusal;
-  const auto& parsed = std::get<CommandRequest>(result);
+  auto& parsed = std::get<CommandRequest>(result);
+  // On an overloaded route, each command would otherwise use up all its patience before it is served.
+  if (request.has_waited) parsed.patience = patience_under_overload;
+  parsed.patience -= std::chrono::ceil<std::chrono::milliseconds>(std::chrono::steady_clock::now() - request.arrived);
+  parsed.is_abandoned = request.is_abandoned;
   auto response = commands_.run(part_.step(route.step), *command, parsed);
   if (response.status == 201) complete(response, route, request);
   return response;

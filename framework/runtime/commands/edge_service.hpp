@@ -27,12 +27,11 @@ class EdgeService {
     std::string caller_header;
     Limits limits;
     /// Views and lists that are in the database at a time; the others wait. What the loops do needs connections too.
-    std::ptrdiff_t most_at_once = 4;
+    std::size_t most_at_once = 4;
   };
 
-  /// Commands of one route in the engine at a time. The route has more threads, so it still refuses overload.
-  static constexpr std::ptrdiff_t max_commands = 96;
-  static constexpr std::size_t server_threads = 128;
+  /// Commands of one route in the engine at a time.
+  static constexpr std::size_t max_commands = 96;
 
   EdgeService(const Part& part, const Edge& edge, Store& store, CommandRunner& commands, const Clock& clock,
               const telemetry::Log& log, Settings settings);
@@ -43,10 +42,9 @@ class EdgeService {
   void stop() { stopping_ = true; }
 
  private:
-  /// Runs `work` when there is room for it, and turns what it throws into an answer. `work` is given a place for the
-  /// command that it reads, whose personal data is not logged.
-  template <class Work>
-  [[nodiscard]] http::Response in_turn(Places& places, std::chrono::seconds patience, const Work& work);
+  /// A handler that turns what `work` throws into an answer. `work` is given a place for the message that it reads,
+  /// whose personal data is not logged.
+  [[nodiscard]] http::Handler guarded(std::function<http::Response(const http::Request&, MessagePtr&)> work) const;
   void serve_list(http::HttpServer& server, const Edge::ListRoute& route);
   [[nodiscard]] http::Response command(const Edge::CommandRoute& route, const http::Request& request,
                                        MessagePtr& command);
@@ -64,9 +62,7 @@ class EdgeService {
   const Settings settings_;
   std::atomic<bool> stopping_ = false;
   Places waiting_places_{max_commands / 2};
-  Places view_places_;
-  Places saga_places_{max_commands};
-  std::map<std::string, Places> command_places_;  ///< by path
+  const http::Queue reads_{"views and lists", settings_.most_at_once};
 };
 
 }  // namespace quadrille::runtime

@@ -138,7 +138,7 @@ void Control::answer(const Ask& ask, Answer& answer) {
 /// The reason is only in the audit trail, where it can be erased.
 void Control::log_act(const Ask& ask) const {
   const std::string act(Ask::descriptor()->FindFieldByNumber(ask.what_case())->name());
-  log_.info(to_text(ask.who()) + " ran an operator action: " + act + " " + to_text(about(ask)));
+  log_.record(telemetry::Level::info, to_text(ask.who()) + " ran an operator action: " + act + " " + to_text(about(ask)));
 }
 
 control::v1::StatusReport Control::status(const control::v1::Status& asked) {

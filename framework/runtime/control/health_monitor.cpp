@@ -14,15 +14,16 @@ namespace {
 struct HealthCheck {
   const char* name;
   bool decides_readiness;  ///< false if the instance can still take new sagas to their end
+  bool needs_broker = false;
 };
 
 constexpr std::array<HealthCheck, 15> health_checks{{{"database", true},
-                                                     {"broker", true},
-                                                     {"topology", true},
+                                                     {"broker", true, true},
+                                                     {"topology", true, true},
                                                      {"leases", true},
                                                      {"transactions", true},
-                                                     {"outbox", true},
-                                                     {"relay", true},
+                                                     {"outbox", true, true},
+                                                     {"relay", true, true},
                                                      {"steps", false},
                                                      {"restarts", false},
                                                      {"retries", false},
@@ -101,7 +102,8 @@ HealthMonitor::Verdict HealthMonitor::readiness(const std::string& database) con
     return causes_;
   }();
   if (!database.empty()) causes["database"] = database;
-  if (!broker_.connected()) causes["broker"] = "NATS is unreachable; events wait in the outbox";
+  const bool is_connected = broker_.connected();
+  if (!is_connected) causes["broker"] = "NATS is unreachable; events wait in the outbox";
   if (!leases_.current()) causes["leases"] = "leases could not be renewed in time";
   const auto engine = engine_ == nullptr ? Engine::Health{} : engine_->health();
   if (!engine.failing.empty()) causes["transactions"] = "no step can commit: " + engine.failing;
@@ -117,9 +119,12 @@ HealthMonitor::Verdict HealthMonitor::readiness(const std::string& database) con
     if (silent.find("relay") != std::string::npos)
       causes["relay"] = "the relay is blocked; look for lock waits in pg_stat_activity";
   Verdict verdict{.good = true};
-  for (const auto& [name, decides_readiness] : health_checks) {
+  for (const auto& [name, decides_readiness, needs_broker] : health_checks) {
     const auto& reason = verdict.reasons[name] = causes[name].empty() ? "ok" : causes[name];
-    const bool harmless = std::string_view(name) == "outbox" && others_are_published_;
+    const bool is_outbox = std::string_view(name) == "outbox";
+    // A server that hangs, or a cluster without a quorum, is away too, although the connection is still open.
+    const bool broker_is_away = !is_connected || (is_outbox && !broker_rejects_);
+    const bool harmless = (is_outbox && others_are_published_) || (needs_broker && broker_is_away && takes_requests_);
     if (decides_readiness && reason != "ok" && !harmless) verdict.good = false;
   }
   return verdict;
@@ -149,7 +154,9 @@ void HealthMonitor::sample() {
   if (stalled && engine_ != nullptr) {
     const auto& participant = engine_->context().part.name();
     others_are_published_ = only_rejected_events_wait(*transaction, participant, now);
-    cause = rejection_of_oldest(*transaction, participant).value_or(cause);
+    const auto rejection = rejection_of_oldest(*transaction, participant);
+    broker_rejects_ = rejection.has_value();
+    cause = rejection.value_or(cause);
   }
   report("outbox", stalled ? "the event recorded at " + recorded + " cannot be published; " + cause : "");
   const auto next = outlook.next_timer == TimePoint{} ? transaction->deadlines().backlog(1).oldest : outlook.next_timer;

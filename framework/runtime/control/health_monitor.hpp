@@ -41,6 +41,8 @@ class HealthMonitor {
   };
   /// `database` is the result of the caller's own probe. Without it, the last sample counts.
   [[nodiscard]] Verdict readiness(const std::string& database = "") const;
+  /// The instance then stays ready while NATS is away, because its events can wait in the outbox.
+  void note_that_it_takes_requests() { takes_requests_ = true; }
   /// Takes the result of a check that needs an adapter. An empty cause means that it passed.
   void report(const std::string& check, const std::string& cause);
 
@@ -56,6 +58,8 @@ class HealthMonitor {
   StallDetector outbox_;
   StallDetector timers_;
   std::atomic<bool> others_are_published_ = false;  ///< while the head of the outbox is stalled
+  std::atomic<bool> broker_rejects_ = false;        ///< that head
+  std::atomic<bool> takes_requests_ = false;
   mutable std::mutex mutex_;
   std::map<std::string, std::string> causes_;
   Recurring task_;

@@ -36,13 +36,30 @@ std::string database_state(Store& store) {
 
 }  // namespace
 
+std::string Vitals::probe_database() {
+  constexpr std::chrono::milliseconds patience{500};
+  std::unique_lock lock(mutex_);
+  if (!probe_.valid() || probe_.wait_for(std::chrono::seconds(0)) == std::future_status::ready) {
+    const auto task = std::make_shared<std::packaged_task<std::string()>>([this] { return database_state(store_); });
+    try {
+      prober_.post([task] { (*task)(); });
+    } catch (const std::system_error&) {
+      return {};  // the system refuses another thread
+    }
+    probe_ = task->get_future().share();
+  }
+  const auto probe = probe_;
+  lock.unlock();
+  return probe.wait_for(patience) == std::future_status::ready ? probe.get() : "";
+}
+
 void Vitals::serve(http::HttpServer& server) {
-  server.get("/live", [this](const Request&) { return answer(live(), "live"); });
-  server.get("/ready", [this, &server](const Request&) {
+  server.probe("/live", [this](const Request&) { return answer(live(), "live"); });
+  server.probe("/ready", [this, &server](const Request&) {
     if (server.is_draining()) return answer({false, {{"shutdown", "the instance is stopping"}}}, "ready");
-    return answer(ready(database_state(store_)), "ready");
+    return answer(ready(probe_database()), "ready");
   });
-  server.get("/metrics", [this](const Request&) { return metrics(); });
+  server.probe("/metrics", [this](const Request&) { return metrics(); });
 }
 
 Vitals::State Vitals::live() const {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/worker_pool.hpp"
 #include "http/http_server.hpp"
 #include "ports/broker.hpp"
 #include "ports/store.hpp"
@@ -7,7 +8,9 @@
 #include "runtime/fencing/lease_keeper.hpp"
 #include "telemetry/instruments.hpp"
 
+#include <future>
 #include <map>
+#include <mutex>
 #include <string>
 
 namespace quadrille::runtime {
@@ -36,12 +39,17 @@ class Vitals {
 
  private:
   [[nodiscard]] http::Response metrics() const;
+  /// "ok", the error, or nothing if the result takes too long, as when steps use all connections.
+  [[nodiscard]] std::string probe_database();
 
   Store& store_;
   const Broker& broker_;
   const LeaseKeeper& leases_;
   telemetry::Instruments& instruments_;
   HealthMonitor health_;
+  std::mutex mutex_;
+  std::shared_future<std::string> probe_;  ///< the newest; only one runs at a time
+  WorkerPool prober_;
 };
 
 }  // namespace quadrille::runtime

@@ -8,7 +8,6 @@
 #include "runtime/engine/step_run.hpp"
 #include "runtime/outbox/relay.hpp"
 #include "telemetry/instruments.hpp"
-#include "telemetry/repeated_warnings.hpp"
 
 #include <condition_variable>
 #include <list>
@@ -146,8 +145,7 @@ class Engine {
   std::list<Instant> batches_;  ///< when each began, oldest first
   BatchPace pace_;
   bool is_batch_posted_ = false;
-  bool leaves_attempts_ = false;  ///< of jobs that the stop has given up
-  telemetry::RepeatedWarnings warnings_{context_.log};
+  bool leaves_attempts_ = false;                                    ///< of jobs that the stop has given up
   std::set<std::pair<std::string, std::string>> reported_reasons_;  ///< of own transactions, by step
   std::set<const JobSource*> saturating_;                           ///< had jobs in the last batch, which was full
   enum class Phase { running, stopping, aborting } phase_ = Phase::running;

@@ -138,7 +138,6 @@ void Engine::sample() {
   std::map<std::string, Count> counts;
   std::chrono::nanoseconds longest{};
   const auto now = context_.clock.steady();
-  warnings_.flush(now);
   hanging_ = now < longest_restart_delay_.first ? longest_restart_delay_.second : "";
   for (auto& task : tasks_) {
     if (task.run == nullptr) continue;
@@ -156,7 +155,7 @@ void Engine::sample() {
     if (task.is_reported && elapsed <= longest) continue;
     const auto text =
         step_text(job) + " has not returned for " + std::to_string(elapsed / std::chrono::seconds(1)) + " s";
-    if (!std::exchange(task.is_reported, true)) warnings_.warn(step, text, job.about.log, now);
+    if (!std::exchange(task.is_reported, true)) context_.log.warn(text, job.about.log);
     if (elapsed > longest) hanging_ = text;
     longest = std::max(longest, elapsed);
   }

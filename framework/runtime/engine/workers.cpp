@@ -68,7 +68,7 @@ void Engine::run_chain(TaskRef task) {
       } catch (const Error& error) {
         const auto cause =
             "step " + job->step_name() + " has waited too long for a lock or a connection, and runs again: ";
-        warnings_.warn(cause, cause + job->shown(error.what()), job->about.log, now);
+        context_.log.warn(cause + job->shown(error.what()), job->about.log);
       }
   } while (job->state.decision && !result->own && ++task->next < task->jobs.size());
   auto jobs = std::exchange(task->jobs, {});

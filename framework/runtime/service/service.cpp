@@ -28,8 +28,10 @@ Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource&
       part, edge, store, loops_->commands(), clock, log,
       EdgeService::Settings{.caller_header = settings.http_caller,
                             .limits = {.max_message_bytes = broker.max_message_bytes(), .max_hops = settings.max_hops},
-                            .most_at_once = std::max(1, settings.database_connections / 2)});
+                            .most_at_once = static_cast<std::size_t>(std::max(1, settings.database_connections / 2))});
   vitals_.emplace(store, broker, loops_->leases(), instruments, &loops_->engine());
+  const bool has_commands = std::ranges::count(part.declared().steps, contract::Start::command, &contract::Step::start) > 0;
+  if (has_commands || !edge.views().empty() || !edge.lists().empty()) health().note_that_it_takes_requests();
   control_.emplace(part, store, source, broker, loops_->leases(), *vitals_, clock, log,
                    Control::Instance{settings.instance, settings.relay, topology_.own_layout()});
   open_servers();
@@ -51,8 +53,12 @@ void Service::follow_layout(Broker& broker) {
 
 void Service::open_servers() {
   if (!settings_.http.empty()) {
-    http_.emplace(http::Tls{},
-                  http::Limits{.requests_per_second = settings_.http_rate, .workers = EdgeService::server_threads});
+    http_.emplace(http::Tls{}, http::Limits{.requests_per_second = settings_.http_rate});
+    http_->on_overload([&context = loops_->engine().context()](const http::Route& route) {
+      const auto name = route.method + " " + route.path;
+      context.instruments.metrics.add(telemetry::Counter::requests_refused, {name});
+      context.log.warn("overloaded: a request for " + name + " was refused with 503");
+    });
     edge_->serve(*http_);
     vitals_->serve(*http_);
     metrics_port_ = http_port_ = http_->start(settings_.http, "http");

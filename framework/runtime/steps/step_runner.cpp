@@ -131,15 +131,15 @@ void StepRunner::before_call() {
 }
 
 void StepRunner::log(detail::LogLevel level, std::string_view text) const {
-  static constexpr std::array writers{&telemetry::Log::debug, &telemetry::Log::info, &telemetry::Log::warn,
-                                      &telemetry::Log::error};
+  static constexpr std::array levels{telemetry::Level::debug, telemetry::Level::info, telemetry::Level::warn,
+                                     telemetry::Level::error};
   const auto& cause = run_.cause;
   const auto* log = run_.part.step_log();
   if (log == nullptr) return;
   telemetry::Fields fields{
       .saga = cause.saga_id, .step = run_.step.name, .event = cause.id, .trace = trace_id(cause.traceparent)};
   run_.database.log([log, level, line = std::string(text), fields = std::move(fields)] {
-    (log->*writers.at(static_cast<std::size_t>(level)))(line, fields);
+    log->record(levels.at(static_cast<std::size_t>(level)), line, fields);
   });
 }
 

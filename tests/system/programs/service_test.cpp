@@ -135,7 +135,7 @@ TEST_F(ShopProgram, LetsOneAddressMakeAsManyRequestsASecondAsItIsTold) {
   httplib::Client client("http://" + settings["QUADRILLE_HTTP"]);
   client.set_read_timeout(60);
   const auto status_is = [&](int status) {
-    const auto answer = client.Get("/live");
+    const auto answer = client.Get("/idempotency-policy");
     return answer && answer->status == status;
   };
   EXPECT_TRUE(embedded::await([&] { return status_is(200); }, std::chrono::seconds(20)));

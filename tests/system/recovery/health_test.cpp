@@ -1,6 +1,8 @@
 // Causes the rows of the table in framework/docs/reference/health.md.
 #include "system/recovery/fixture.hpp"
 
+#include <csignal>
+
 namespace quadrille {
 namespace {
 
@@ -140,6 +142,32 @@ TEST_F(Health, OldSnapshotThatKeepsDeadRows) {
     expect_failing("snapshot", "backup) holds an old snapshot", 200);
   }
   expect_passing("snapshot");
+}
+
+TEST_F(Health, TakesOrdersWhileNatsHangsOrIsAwayButDoesNotStartWithoutIt) {
+  start();
+  ::kill(system_->nats().pid(), SIGSTOP);
+  send("Open", "a");
+  httplib::Response ready;
+  const auto shows = [&](const char* cause) { return ready.body.find(cause) != std::string::npos; };
+  EXPECT_TRUE(in_time([&] {
+    ready = get("till", "/ready");
+    return shows("NATS has not confirmed it") || shows("NATS is unreachable");
+  }));
+  // With the short patience of this test, a busy machine can fail other checks too.
+  EXPECT_TRUE(ready.status == 200 || shows("the relay is blocked") || shows("could not be renewed")) << ready.body;
+  system_->nats().kill();
+  expect_failing("broker", "NATS is unreachable", 200);
+  order(1);
+
+  system_->start("till", 1);
+  ASSERT_TRUE(in_time([&] { return content(system_->log("till", 1)).find("starting with") != std::string::npos; }));
+  const auto of_new_instance = httplib::Client("http://" + system_->http("till", 1)).Get("/ready");
+  EXPECT_FALSE(of_new_instance && of_new_instance->status == 200);
+  system_->nats().start();
+  system_->await_ready("till", 1);
+  expect_passing("broker");
+  EXPECT_TRUE(charged(1));
 }
 
 TEST_F(Health, UnreachableServers) {

@@ -137,7 +137,8 @@ void System::await_ready(const std::string& participant, int instance) {
   auto& service = process(participant, instance);
   const auto ready = [&] {
     const auto answer = client.Get("/ready");
-    return answer && answer->status == 200;
+    // A participant with commands is ready even while it reconnects to NATS.
+    return answer && answer->status == 200 && answer->body.find("NATS is unreachable") == std::string::npos;
   };
   if (!embedded::await([&] { return !service.running() || ready(); }, patience) || !service.running())
     throw std::runtime_error("service " + id(participant, instance) + " is not ready:\n" +

@@ -192,8 +192,8 @@ View::Json Server::instances_if_asked() {
 }
 
 void Server::route_health() {
-  http_.get("/live", [](const Request&) { return Response{.body = R"({"live": "yes"})"}; });
-  http_.get("/ready", answered({}, [this](const Request&) {
+  http_.probe("/live", [](const Request&) { return Response{.body = R"({"live": "yes"})"}; });
+  http_.probe("/ready", answered({}, [this](const Request&) {
               if (http_.is_draining()) return http::problem(503, "Not ready", "the tracker is stopping");
               const auto progress = engine_.progress();
               if (progress.broker && progress.database) return Response{.body = R"({"ready": "yes"})"};
@@ -205,7 +205,7 @@ void Server::route_health() {
                   503, "Not ready",
                   std::string(progress.database ? "the broker" : "the database") + " does not respond");
             }));
-  http_.get("/metrics", answered({}, [this](const Request&) {
+  http_.probe("/metrics", answered({}, [this](const Request&) {
               return Response{.body = metrics_text(view_.overview(), instances_if_asked(), engine_, clock_.now()),
                               .content_type = "text/plain; version=0.0.4; charset=utf-8"};
             }));
