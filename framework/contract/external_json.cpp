@@ -10,6 +10,7 @@
 #include <google/protobuf/util/json_util.h>
 #include <nlohmann/json.hpp>
 
+#include <charconv>
 #include <functional>
 #include <sstream>
 
@@ -19,14 +20,6 @@ namespace {
 using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
 using nlohmann::json;
-
-const json* find_member(const json& document, const std::string& path) {
-  const auto* value = &document;
-  std::istringstream names(path);
-  for (std::string name; std::getline(names, name, '.'); value = &value->at(name))
-    if (!value->contains(name)) return nullptr;
-  return value;
-}
 
 using ScalarConversion = std::function<void(json&, const FieldDescriptor&)>;
 
@@ -58,6 +51,19 @@ void convert_object(json& object, const Descriptor& type, const ScalarConversion
 json parse_external_json(std::string_view text) {
   if (text.starts_with(utf8_bom)) text.remove_prefix(utf8_bom.size());
   return parse_strict_json(text);
+}
+
+const json* find_member(const json& document, const std::string& path) {
+  const auto* value = &document;
+  std::istringstream names(path);
+  for (std::string name; std::getline(names, name, '.');) {
+    std::size_t index = 0;
+    const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), index);
+    const bool is_element = value->is_array() && error == std::errc{} && *end == '\0' && index < value->size();
+    if (!is_element && !value->contains(name)) return nullptr;
+    value = is_element ? &value->at(index) : &value->at(name);
+  }
+  return value;
 }
 
 std::string value_at(const std::string& place, const json& body, const std::map<std::string, std::string>& headers) {

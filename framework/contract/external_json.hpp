@@ -16,6 +16,9 @@ inline constexpr std::string_view header_place = "header:";
 /// Accepts a byte order mark.
 [[nodiscard]] nlohmann::json parse_external_json(std::string_view text);
 
+/// The member at a dotted path, in which a number selects an element of an array; null if there is none.
+[[nodiscard]] const nlohmann::json* find_member(const nlohmann::json& document, const std::string& path);
+
 /// The string or integer at a dotted path of the body, or in "header:Name" in any case; empty if there is none.
 [[nodiscard]] std::string value_at(const std::string& place, const nlohmann::json& body,
                                    const std::map<std::string, std::string>& headers);

@@ -15,6 +15,12 @@ quadrille_library(runtime
     commands/event_fields.cpp
     commands/list_request.cpp
     commands/sql_list.cpp
+    commands/callers.cpp
+    commands/notice_routes.cpp
+    commands/notice_worker.cpp
+    commands/signature.cpp
+    commands/stored_notice.cpp
+    commands/webhook_body.cpp
     common/fault_point.cpp
     config/common_options.cpp
     config/configuration.cpp

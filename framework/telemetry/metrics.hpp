@@ -32,6 +32,7 @@ enum class Counter {
   deadlines_late,        ///< step
   idempotency_requests,  ///< result
   requests_refused,      ///< route
+  notices,               ///< result
   database_reconnects,   //
   broker_reconnects,     //
 };

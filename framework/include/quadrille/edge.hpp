@@ -4,6 +4,7 @@
 
 #include <google/protobuf/message.h>
 
+#include <chrono>
 #include <functional>
 #include <map>
 #include <memory>
@@ -15,8 +16,8 @@
 
 namespace quadrille {
 
-/// How a provider's requests differ from ordinary commands. A place is a dotted path in the JSON body, such as
-/// "data.object.id", or "header:Name".
+/// How a provider's requests differ from ordinary commands. A place is a dotted path in the JSON body or form, such as
+/// "data.object.id" or "items.0.id", or "header:Name".
 struct Webhook {
   struct Request {
     const std::map<std::string, std::string>& headers;  ///< names in lower case
@@ -26,6 +27,20 @@ struct Webhook {
   std::string data{};  ///< path of the object with the command's fields; default: the whole body
   /// Checks the signature before anything else; false is answered with 401. Required.
   std::function<bool(const Request&)> verify{};
+};
+
+/// Which of a provider's webhooks a step gets, and how they are read. Places are as in Webhook. A `*` in place of an
+/// index makes each element of that array a notice.
+struct NoticeOptions {
+  std::string id{};    ///< place of the value that identifies a repeated delivery; without it, each delivery is new
+  std::string data{};  ///< path of the object with the command's fields; default: the whole body
+  /// Checks the signature before anything else; see quadrille/signature.hpp. False is answered with 401. Required.
+  std::function<bool(const Webhook::Request&)> verify{};
+  /// Places and their values, such as `{{"type", "payment.succeeded"}}`. Each place must have one of its values.
+  std::multimap<std::string, std::string> when{};
+  std::chrono::seconds keep = std::chrono::hours(24);  ///< how long an early notice waits for its saga
+  /// For a notice that brings no money, such as that of a failure: if its saga cannot take it, it is not parked.
+  bool may_be_dropped = false;
 };
 
 /// @cond
@@ -38,6 +53,13 @@ struct CurrentOrchestrator {};
 /// What a participant offers over HTTP. Filled before the service starts; served by run() on the address of the setting
 /// `http`. Bodies are protobuf's JSON; errors are RFC 9457 problem bodies.
 class Edge {
+  template <class AggregateType>
+  using StateOf = std::remove_cvref_t<decltype(std::declval<const AggregateType&>().state())>;
+  template <class AggregateType, class Show>
+  static constexpr bool shows_to_caller =
+      std::conjunction_v<std::negation<std::is_invocable<const Show&, std::string&, const StateOf<AggregateType>&>>,
+                         std::is_invocable<const Show&, std::string&, const StateOf<AggregateType>&, const std::string&>>;
+
  public:
   /// POST `path` with the command as JSON and an Idempotency-Key header runs the step once: 201 with the key and the
   /// saga id; the same answer again for a repetition; 400 without a key or with an invalid body; 409 while the first is
@@ -52,8 +74,17 @@ class Edge {
                          }});
   }
 
-  /// A command route for a provider's callbacks. It needs no Idempotency-Key and ignores unknown fields. A request that
-  /// changes nothing is answered with 200, so that the provider does not repeat it.
+  /// POST `path` takes a provider's webhooks, whenever they come. A verified one is stored and answered with 200, and
+  /// its step runs when the saga waits for it. Several notices may share a path. A request that none of them wants is
+  /// answered with 200 too.
+  template <class Command>
+  void notice(std::string path, std::string step, NoticeOptions options) {
+    notices_.push_back({std::move(path), std::move(step), &Command::default_instance(), std::move(options)});
+  }
+
+  /// Unlike notice(), this runs the step during the request, and refuses a webhook that is early or late.
+  /// It needs no Idempotency-Key and ignores unknown fields. A request that changes nothing is answered with 200, so
+  /// that the provider does not repeat it.
   template <class Command>
   void webhook(std::string path, std::string step, Webhook options) {
     command<Command>(std::move(path), std::move(step));
@@ -69,6 +100,34 @@ class Edge {
                         return boxed(show(key, static_cast<const AggregateType&>(aggregate).state()));
                       },
                       View::descriptor()});
+  }
+
+  /// The same for a `show` that takes the caller's identity as a third argument. It needs the setting `http-caller`.
+  template <class AggregateType, class Show>
+    requires shows_to_caller<AggregateType, Show>
+  void view(std::string path, Show show) {
+    callers_.views[path] = [show](const std::string& key, const Aggregate& aggregate, const std::string& caller) {
+      return boxed(show(key, static_cast<const AggregateType&>(aggregate).state(), caller));
+    };
+    view<AggregateType>(std::move(path), [show](const std::string& key, const StateOf<AggregateType>& state) {
+      return show(key, state, std::string());
+    });
+  }
+
+  /// The string field `name` of a command or of a list's query gets the caller's identity. No request can give it another
+  /// value. It needs the setting `http-caller`.
+  template <class Message>
+  void caller_field(std::string name) {
+    callers_.fields[Message::descriptor()] = std::move(name);
+  }
+
+  /// Only a caller for whom `allows(caller, state)` is true can see an aggregate that has events, or send it commands.
+  /// The others get 404. Lists and webhooks are not affected. It needs the setting `http-caller`.
+  template <class AggregateType, class Allows>
+  void access(Allows allows) {
+    callers_.allows = [allows](const std::string& caller, const Aggregate& aggregate) -> bool {
+      return allows(caller, static_cast<const AggregateType&>(aggregate).state());
+    };
   }
 
   /// GET `path`?NAME=VALUE answers with a page of the rows of `statement`, a SELECT with an ORDER BY. The fields of
@@ -111,6 +170,24 @@ class Edge {
     const google::protobuf::Message* query = nullptr;  ///< a prototype; null if the list has no query parameters
     const google::protobuf::Message* row = nullptr;    ///< a prototype
   };
+  /// @cond
+  struct NoticeRoute {
+    std::string path;
+    std::string step;
+    const google::protobuf::Message* command = nullptr;  ///< a prototype
+    NoticeOptions options;
+  };
+  /// What depends on the caller's identity.
+  struct Callers {
+    using Show = std::function<std::unique_ptr<google::protobuf::Message>(const std::string& key, const Aggregate&,
+                                                                          const std::string& caller)>;
+    std::map<const google::protobuf::Descriptor*, std::string> fields;
+    std::map<std::string, Show> views;  ///< by path
+    std::function<bool(const std::string& caller, const Aggregate&)> allows;
+  };
+  [[nodiscard]] const std::vector<NoticeRoute>& notices() const { return notices_; }
+  [[nodiscard]] const Callers& callers() const { return callers_; }
+  /// @endcond
   [[nodiscard]] const std::vector<CommandRoute>& commands() const { return commands_; }
   [[nodiscard]] const std::vector<ViewRoute>& views() const { return views_; }
   [[nodiscard]] const std::vector<ListRoute>& lists() const { return lists_; }
@@ -122,6 +199,8 @@ class Edge {
   std::vector<ViewRoute> views_;
   std::vector<ListRoute> lists_;
   EndEvents end_events_;
+  std::vector<NoticeRoute> notices_;
+  Callers callers_;
 };
 
 }  // namespace quadrille

@@ -214,6 +214,13 @@ bool CommandJob::join_saga(Transaction& transaction) {
   return false;
 }
 
+void CommandJob::decide(UnitOfWork& unit) const {
+  if (const auto* aggregate = request_.may_access ? unit.state(about.key) : nullptr;
+      aggregate != nullptr && !request_.may_access(*aggregate))
+    throw Error(Disposition::park, "the caller has no access to this aggregate");
+  unit.run(step_, *command_, cause_);
+}
+
 void CommandJob::record(JobRows& rows, bool admitted) {
   if (admitted && state.decision) store_response(rows, *state.decision);
   if (admitted && state.failure && !has_open_call()) close_attempt(state.calls.records, true, rows.now);

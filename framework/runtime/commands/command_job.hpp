@@ -25,7 +25,7 @@ class CommandJob final : public Job {
 
   void request(RowRequest& rows) override;
   [[nodiscard]] bool admit(JobRows& rows) override;
-  void decide(UnitOfWork& unit) const override { unit.run(step_, *command_, cause_); }
+  void decide(UnitOfWork& unit) const override;
   void record(JobRows& rows, bool admitted) override;
   [[nodiscard]] std::string shown(std::string error) const override;
   [[nodiscard]] const std::string& call_job() const override { return call_job_; }

@@ -1,12 +1,13 @@
 #include "runtime/commands/command_request.hpp"
 
-#include "contract/external_json.hpp"
 #include "contract/json_message.hpp"
 #include "core/lower_case.hpp"
 #include "core/sha256.hpp"
 #include "core/strict_json.hpp"
 #include "core/trace_context.hpp"
 #include "http/body.hpp"
+#include "runtime/commands/responses.hpp"
+#include "runtime/commands/webhook_body.hpp"
 #include "telemetry/sampler.hpp"
 
 #include <google/protobuf/io/coded_stream.h>
@@ -17,13 +18,6 @@
 
 namespace quadrille::runtime {
 namespace {
-
-/// Keys and caller names must fit into a database index.
-bool is_short_ascii(const std::string& name) {
-  constexpr std::size_t max_length = 255;
-  return !name.empty() && name.size() <= max_length &&
-         std::ranges::all_of(name, [](char c) { return c >= 0x20 && c < 0x7f; });
-}
 
 /// The content of an RFC 8941 string, without its parameters. Empty for a list. Any other value is a key as it stands.
 std::string unquote_idempotency_key(const std::string& value) {
@@ -56,20 +50,18 @@ std::string deterministic_bytes(const google::protobuf::Message& message) {
   return bytes;
 }
 
-/// A provider may change the body of a repeated delivery, so only its id is compared.
 std::variant<CommandRequest, http::Response> parse_webhook(const std::string& path, const Webhook& webhook,
                                                            const http::Request& request,
                                                            google::protobuf::Message& command) {
-  if (!webhook.verify({request.headers, request.body}))
-    return http::problem(401, "Invalid signature", "The request's signature or token was not accepted.");
+  if (!webhook.verify({request.headers, request.body})) return invalid_signature();
   try {
-    const auto body = contract::parse_external_json(request.body);
-    const auto id = contract::value_at(webhook.id, body, request.headers);
+    const WebhookBody body(request);
+    const auto id = body.text_at(webhook.id);
     if (id.empty())
       return http::problem(400, "Delivery id missing", "The request has no string or integer at " + webhook.id + ".");
-    contract::read_external_json(body, webhook.data, command);
-    return CommandRequest{.idempotency_key = "\nwebhook " + sha256(path + "\n" + id),
-                          .hash = "webhook",
+    body.read(webhook.data, command);
+    return CommandRequest{.idempotency_key = webhook_key(path, id),
+                          .hash = webhook_hash,
                           .trace_context = telemetry::sampler().next(""),
                           .webhook = true};
   } catch (const JsonError& error) {
@@ -78,6 +70,10 @@ std::variant<CommandRequest, http::Response> parse_webhook(const std::string& pa
 }
 
 }  // namespace
+
+std::string webhook_key(const std::string& path, const std::string& delivery_id) {
+  return "\nwebhook " + sha256(path + "\n" + delivery_id);
+}
 
 CommandRequest library_request(const google::protobuf::Message& command, const std::string& idempotency_key) {
   if (idempotency_key.empty())
@@ -114,16 +110,8 @@ std::chrono::seconds preferred_wait(std::string_view header) {
   return {};
 }
 
-std::optional<http::Response> check_caller(const http::Request& request, const std::string& caller_header) {
-  if (caller_header.empty() || is_short_ascii(request.header(lower_case(caller_header)))) return std::nullopt;
-  return http::problem(401, "Caller not identified",
-                       "The reverse proxy must name the caller in the header " + caller_header +
-                           " (at most 255 printable ASCII characters).");
-}
-
 std::variant<CommandRequest, http::Response> parse_command_request(const Edge::CommandRoute& route,
-                                                                   const http::Request& request,
-                                                                   const std::string& caller_header,
+                                                                   const http::Request& request, const Callers& callers,
                                                                    google::protobuf::Message& command) {
   if (route.webhook) return parse_webhook(route.path, *route.webhook, request, command);
   const auto sent_key = request.header("idempotency-key");
@@ -133,10 +121,12 @@ std::variant<CommandRequest, http::Response> parse_command_request(const Edge::C
         400, "Idempotency-Key header missing or malformed",
         "Send a new unique value (a UUID; at most 255 printable ASCII characters) with each new request and the "
         "same one when repeating it.");
-  if (auto refusal = check_caller(request, caller_header)) return *refusal;
+  if (auto refusal = callers.check(request)) return *refusal;
   // Neither caller nor key contains a line break.
-  const auto scope = caller_header.empty() ? "" : request.header(lower_case(caller_header)) + "\n";
+  const auto caller = callers.of(request);
+  const auto scope = caller.empty() ? "" : caller + "\n";
   auto error = contract::read_json_message(request.body, command);
+  if (!error) error = callers.fill(caller, command);
   if (!error) error = route.complaint(command);
   if (error)
     return http::problem(400, "The body is not a valid " + std::string(command.GetDescriptor()->name()), *error);
@@ -145,7 +135,8 @@ std::variant<CommandRequest, http::Response> parse_command_request(const Edge::C
                         .hash = sha256(route.path + "\n" + deterministic_bytes(command)),
                         .trace_context = telemetry::sampler().next(
                             join_trace_context(request.header("traceparent"), request.header("tracestate"))),
-                        .caller_traceparent = request.header("traceparent")};
+                        .caller_traceparent = request.header("traceparent"),
+                        .may_access = callers.access_of(caller)};
 }
 
 }  // namespace quadrille::runtime

@@ -2,6 +2,7 @@
 
 #include "http/http_message.hpp"
 #include "quadrille/edge.hpp"
+#include "runtime/commands/callers.hpp"
 
 #include <optional>
 #include <string>
@@ -21,8 +22,13 @@ struct CommandRequest {
   std::string saga_id = {};       ///< for a rerun: the id that the saga had, instead of a new one
   /// How much longer it may wait for its key or its step limit.
   std::chrono::milliseconds patience = std::chrono::seconds(10);
-  std::function<bool()> is_abandoned = {};  ///< see http::Request; may be empty
+  std::function<bool()> is_abandoned = {};                ///< see http::Request; may be empty
+  std::function<bool(const Aggregate&)> may_access = {};  ///< see Edge::access(); empty if every caller may
 };
+
+/// A provider may change the body of a repeated delivery, so only its id is compared.
+inline constexpr const char* webhook_hash = "webhook";
+[[nodiscard]] std::string webhook_key(const std::string& path, const std::string& delivery_id);
 
 /// For a command that the program itself submits.
 [[nodiscard]] CommandRequest library_request(const google::protobuf::Message& command,
@@ -31,14 +37,10 @@ struct CommandRequest {
 /// The `wait` preference of a Prefer header (RFC 7240), at most 30 seconds; 0 if there is none.
 [[nodiscard]] std::chrono::seconds preferred_wait(std::string_view header);
 
-/// The 401 for a request that does not name its caller in `caller_header`. No request needs to if that is empty.
-[[nodiscard]] std::optional<http::Response> check_caller(const http::Request& request,
-                                                         const std::string& caller_header);
-
 /// Validates the headers and reads the body into `command`. Returns a problem document for an invalid request.
 [[nodiscard]] std::variant<CommandRequest, http::Response> parse_command_request(const Edge::CommandRoute& route,
                                                                                  const http::Request& request,
-                                                                                 const std::string& caller_header,
+                                                                                 const Callers& callers,
                                                                                  google::protobuf::Message& command);
 
 }  // namespace quadrille::runtime

@@ -142,6 +142,14 @@ http::Response CommandRunner::run(const PlannedStep& step, const google::protobu
   const auto job = make_job(step, command, request, nullptr);
   if (!job) return no_saga_waits(step.declared->name, engine_.context().part.key_of(command));
   const auto response = await(job);
+  // The job has checked the access together with its step. This keeps a refusal from telling anything about the state.
+  if (response.status / 100 == 4 && request.may_access && is_key(job->about.key)) {
+    const auto& context = engine_.context();
+    const auto transaction = context.store.begin();
+    UnitOfWork unit(context.part, *transaction, engine_.settings().limits, context.clock.now());
+    if (const auto* aggregate = unit.state(job->about.key); aggregate != nullptr && !request.may_access(*aggregate))
+      return no_such_aggregate(context.part.declared().aggregate, context.part.key_of(command));
+  }
   return job->earlier_key().empty() ? response : await(make_job(step, command, request, nullptr, job->earlier_key()));
 }
 

@@ -8,6 +8,7 @@
 #include "runtime/commands/command_request.hpp"
 #include "runtime/commands/event_fields.hpp"
 #include "runtime/commands/idempotency_policy.hpp"
+#include "runtime/commands/notice_routes.hpp"
 #include "runtime/commands/saga_result.hpp"
 #include "runtime/commands/sql_list.hpp"
 #include "runtime/steps/personal_text.hpp"
@@ -17,6 +18,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <set>
 
 namespace quadrille::runtime {
 namespace {
@@ -28,14 +30,19 @@ using http::Response;
 constexpr const char* sagas_path = "/quadrille/sagas";
 constexpr std::chrono::seconds patience_under_overload{4};
 
+Response saga_not_found() {
+  return problem(404, "Saga not found", "The aggregate in the parameter `key` has no event of this saga.");
+}
+
 }  // namespace
 
-EdgeService::EdgeService(const Part& part, const Edge& edge, Store& store, CommandRunner& commands, const Clock& clock,
-                         const telemetry::Log& log, Settings settings)
+EdgeService::EdgeService(const Part& part, const Edge& edge, Store& store, CommandRunner& commands,
+                         NoticeWorker& notices, const Clock& clock, const telemetry::Log& log, Settings settings)
     : part_(part),
       edge_(edge),
       store_(store),
       commands_(commands),
+      notices_(notices),
       clock_(clock),
       log_(log),
       settings_(settings) {}
@@ -54,6 +61,8 @@ http::Handler EdgeService::guarded(std::function<Response(const Request&, Messag
 
 void EdgeService::serve(http::HttpServer& server) {
   check_end_events(part_, edge_);
+  check_notice_routes(part_, edge_);
+  callers_.check_declarations();
   for (const auto& route : edge_.commands()) {
     static_cast<void>(part_.step(route.step));  // a wrong name stops the start, not the first request
     if (route.webhook && (route.webhook->id.empty() || !route.webhook->verify))
@@ -64,21 +73,26 @@ void EdgeService::serve(http::HttpServer& server) {
       return with_policy_link(command(route, request, asked));
     }), max_commands);
   }
+  for (std::set<std::string> paths; const auto& route : edge_.notices())
+    if (paths.insert(route.path).second)
+      server.post(route.path, guarded([this](const Request& request, MessagePtr& asked) {
+        return receive_notices(edge_, notices_, request, asked);
+      }), settings_.most_at_once);
   if (!edge_.commands().empty())
-    server.get_below(sagas_path, guarded([this](const Request& request, MessagePtr&) {
-      return saga(request.asked("key"), request.rest, request);
-    }), {sagas_path, max_commands});
+    server.get_below(sagas_path, guarded([this](const Request& request, MessagePtr&) { return saga_of_caller(request); }),
+                     {sagas_path, max_commands});
   server.get(idempotency_policy_path, [](const Request&) { return idempotency_policy(); });
   // Before the views, so that a list at /orders/open is not taken for the order "open".
   for (const auto& route : edge_.lists()) serve_list(server, route);
   for (const auto& route : edge_.views())
-    server.get_below(route.path, guarded([this, &route](const Request& request, MessagePtr&) { return view(route, request); }), reads_);
+    server.get_below(route.path,
+                     guarded([this, &route](const Request& request, MessagePtr&) { return view(route, request); }), reads_);
 }
 
 void EdgeService::serve_list(http::HttpServer& server, const Edge::ListRoute& route) {
   if (std::ranges::count(edge_.lists(), route.path, &Edge::ListRoute::path) > 1)
     throw Error(Disposition::stop, "two lists have the path " + route.path + "; give each a path of its own");
-  const SqlList list(route, store_);
+  const SqlList list(route, store_, callers_);
   try {
     list.check();
   } catch (const Error& error) {
@@ -86,14 +100,14 @@ void EdgeService::serve_list(http::HttpServer& server, const Edge::ListRoute& ro
     log_.warn("list " + route.path + " is served without a check of its statement: " + error.what());
   }
   server.get(route.path, guarded([this, list](const Request& request, MessagePtr& query) {
-    if (auto refusal = check_caller(request, settings_.caller_header)) return *refusal;
+    if (auto refusal = callers_.check(request)) return *refusal;
     return list.page(request, query);
   }), reads_);
 }
 
 Response EdgeService::command(const Edge::CommandRoute& route, const Request& request, MessagePtr& command) {
   command = route.make();
-  auto result = parse_command_request(route, request, settings_.caller_header, *command);
+  auto result = parse_command_request(route, request, callers_, *command);
   if (const auto* refusal = std::get_if<Response>(&result)) return *refusal;
   auto& parsed = std::get<CommandRequest>(result);
   // On an overloaded route, each command would otherwise use up all its patience before it is served.
@@ -131,8 +145,7 @@ Response EdgeService::saga(const std::string& key, const std::string& saga_id, c
   const auto wanted = preferred_wait(request.header("prefer"));
   const auto place = wanted.count() > 0 ? waiting_places_.take({}) : nullptr;
   const auto result = await_result(part_, store_, key, saga_id, wanted, [&] { return !place || stopping_; });
-  if (!result.known)
-    return problem(404, "Saga not found", "The aggregate in the parameter `key` has no event of this saga.");
+  if (!result.known) return saga_not_found();
   nlohmann::json members{{"key", key}, {"saga_id", saga_id}, {"state", result.state}, {"verdict", result.verdict}};
   if (result.end) {
     members["event"] = std::string(result.end->GetTypeName());
@@ -144,14 +157,31 @@ Response EdgeService::saga(const std::string& key, const std::string& saga_id, c
   return response;
 }
 
+Response EdgeService::saga_of_caller(const Request& request) {
+  const auto key = request.asked("key");
+  if (const auto may_access = callers_.access_of(callers_.of(request))) {
+    if (auto refusal = callers_.check(request)) return *refusal;
+    const auto transaction = store_.begin();
+    UnitOfWork unit(part_, *transaction, settings_.limits, clock_.now());
+    if (const auto* aggregate = is_key(key) ? unit.state(key) : nullptr; aggregate == nullptr || !may_access(*aggregate))
+      return saga_not_found();
+  }
+  return saga(key, request.rest, request);
+}
+
 Response EdgeService::view(const Edge::ViewRoute& route, const Request& request) {
+  const auto& key = request.rest;
+  const auto caller = callers_.of(request);
+  const auto may_access = callers_.access_of(caller);
+  const auto personal = edge_.callers().views.find(route.path);
+  const bool is_personal = personal != edge_.callers().views.end();
+  if (auto refusal = may_access || is_personal ? callers_.check(request) : std::nullopt) return *refusal;
   const auto transaction = store_.begin();
   UnitOfWork unit(part_, *transaction, settings_.limits, clock_.now());
-  const auto* aggregate = is_key(request.rest) ? unit.state(request.rest) : nullptr;
-  if (aggregate == nullptr)
-    return problem(404, "There is no such " + part_.declared().aggregate,
-                   "'" + request.rest + "' has no events in this service.");
-  return {200, json_of(*route.show(request.rest, *aggregate)) + "\n", "application/json", {}};
+  const auto* aggregate = is_key(key) ? unit.state(key) : nullptr;
+  if (aggregate == nullptr || (may_access && !may_access(*aggregate))) return no_such_aggregate(part_.declared().aggregate, key);
+  const auto shown = is_personal ? personal->second(key, *aggregate, caller) : route.show(key, *aggregate);
+  return {200, json_of(*shown) + "\n", "application/json", {}};
 }
 
 }  // namespace quadrille::runtime

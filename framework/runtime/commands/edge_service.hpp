@@ -6,6 +6,7 @@
 #include "ports/store.hpp"
 #include "quadrille/edge.hpp"
 #include "runtime/commands/command_runner.hpp"
+#include "runtime/commands/notice_worker.hpp"
 #include "runtime/common/places.hpp"
 #include "runtime/steps/part.hpp"
 #include "runtime/steps/unit_of_work.hpp"
@@ -33,8 +34,8 @@ class EdgeService {
   /// Commands of one route in the engine at a time.
   static constexpr std::size_t max_commands = 96;
 
-  EdgeService(const Part& part, const Edge& edge, Store& store, CommandRunner& commands, const Clock& clock,
-              const telemetry::Log& log, Settings settings);
+  EdgeService(const Part& part, const Edge& edge, Store& store, CommandRunner& commands, NoticeWorker& notices,
+              const Clock& clock, const telemetry::Log& log, Settings settings);
 
   /// Registers every route. The server does not outlive this object.
   void serve(http::HttpServer& server);
@@ -51,15 +52,19 @@ class EdgeService {
   /// Adds Location to a 201, and the saga's state if the caller prefers to wait.
   void complete(http::Response& response, const Edge::CommandRoute& route, const http::Request& request);
   [[nodiscard]] http::Response saga(const std::string& key, const std::string& saga_id, const http::Request& request);
+  /// saga() for a caller who may not have sent its command.
+  [[nodiscard]] http::Response saga_of_caller(const http::Request& request);
   [[nodiscard]] http::Response view(const Edge::ViewRoute& route, const http::Request& request);
 
   const Part& part_;
   const Edge& edge_;
   Store& store_;
   CommandRunner& commands_;
+  NoticeWorker& notices_;
   const Clock& clock_;
   const telemetry::Log& log_;
   const Settings settings_;
+  const Callers callers_{edge_, settings_.caller_header};
   std::atomic<bool> stopping_ = false;
   Places waiting_places_{max_commands / 2};
   const http::Queue reads_{"views and lists", settings_.most_at_once};

@@ -7,6 +7,7 @@
 #include "quadrille/sql.hpp"
 
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/util/time_util.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
@@ -72,6 +73,14 @@ bool read_parameter(const FieldDescriptor& field, const std::string& text, googl
   return true;
 }
 
+/// PostgreSQL ignores the offset of a time that it reads as `timestamp` or `date`, so a time is bound in UTC.
+std::string bound_value(const FieldDescriptor& field, const std::string& text, const google::protobuf::Message& query) {
+  if (field.message_type() == nullptr) return text;
+  google::protobuf::Timestamp time;
+  time.CopyFrom(query.GetReflection()->GetMessage(query, &field));
+  return google::protobuf::util::TimeUtil::ToString(time);
+}
+
 std::optional<http::Response> check_parameter_names(const http::Request& request, std::vector<std::string> known) {
   constexpr std::size_t max_shown = 64;
   known.insert(known.end(), {"limit", "offset"});
@@ -117,25 +126,28 @@ http::Response invalid_parameter(const std::string& name, const std::string& exp
   return invalid_query("The parameter `" + name + "` must be " + expected + ".");
 }
 
-std::variant<ListRequest, http::Response> parse_list_request(const http::Request& request,
+std::variant<ListRequest, http::Response> parse_list_request(const http::Request& request, const Callers& callers,
                                                              google::protobuf::Message* query) {
   std::vector<std::string> names;
   for (int i = 0; query != nullptr && i < query->GetDescriptor()->field_count(); ++i)
     names.emplace_back(query->GetDescriptor()->field(i)->name());
+  const auto caller_field = query != nullptr ? callers.field_of(*query->GetDescriptor()) : "";
+  auto parameters = names;
+  std::erase(parameters, caller_field);
   ListRequest parsed;
-  auto problem = check_parameter_names(request, names);
+  auto problem = check_parameter_names(request, parameters);
   if (!problem) problem = read_page_parameter(request, "limit", 1, ListRequest::max_limit, parsed.limit);
   if (!problem) problem = read_page_parameter(request, "offset", 0, ListRequest::max_offset, parsed.offset);
   if (problem) return *problem;
   if (query == nullptr) return parsed;
   for (const auto& name : names) {
     const auto& field = *query->GetDescriptor()->FindFieldByName(name);
-    const bool is_given = request.query.contains(name);
+    const bool is_given = name == caller_field || request.query.contains(name);
     if (!is_given && !is_optional_parameter(field))
       return invalid_query("The parameter `" + name + "` is missing. Add it to the address.");
-    parsed.values.push_back(is_given ? request.asked(name) : std::string(sql_null));
-    if (is_given && !read_parameter(field, parsed.values.back(), *query))
-      return invalid_parameter(name, expected_value(field));
+    const auto text = name == caller_field ? callers.of(request) : request.asked(name);
+    if (is_given && !read_parameter(field, text, *query)) return invalid_parameter(name, expected_value(field));
+    parsed.values.push_back(is_given ? bound_value(field, text, *query) : std::string(sql_null));
   }
   return parsed;
 }

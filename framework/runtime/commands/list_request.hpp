@@ -1,6 +1,7 @@
 #pragma once
 
 #include "http/http_message.hpp"
+#include "runtime/commands/callers.hpp"
 
 #include <google/protobuf/message.h>
 
@@ -34,6 +35,7 @@ void check_query_message(const std::string& path, const google::protobuf::Descri
 /// Reads the parameters into `query` as well, which is null for a list without any. Returns a problem document for an
 /// invalid request.
 [[nodiscard]] std::variant<ListRequest, http::Response> parse_list_request(const http::Request& request,
+                                                                           const Callers& callers,
                                                                            google::protobuf::Message* query);
 
 /// The path and query of the same request at another offset.

@@ -22,8 +22,9 @@ class OpenApiWriter {
     info["title"] = contract::participant_option(participant.contract()).name();
     info["version"] = participant.fingerprint().substr(0, 12);
     for (const auto& route : edge.commands()) add_command(route, participant.contract());
+    for (const auto& route : edge.notices()) add_notice(route);
     for (const auto& route : edge.views()) add_view(route);
-    for (const auto& route : edge.lists()) add_list(route);
+    for (const auto& route : edge.lists()) add_list(route, Callers(edge, ""));
     return document_.dump(2) + "\n";
   }
 
@@ -68,6 +69,18 @@ class OpenApiWriter {
     add_operation(route.path, "post", std::move(operation));
   }
 
+  void add_notice(const Edge::NoticeRoute& route) {
+    auto operation = Json::parse(R"({
+      "requestBody": {"required": true, "content": {
+        "application/json": {"schema": {"type": ["object", "array"]}},
+        "application/x-www-form-urlencoded": {"schema": {"type": "object"}}}},
+      "responses": {"200": {"description": "The webhook was stored, or is of no interest."}}})");
+    operation["operationId"] = unique_id(route.step);
+    add_problem(operation, "400", "The body cannot be read.");
+    add_problem(operation, "401", "The signature is invalid.");
+    add_operation(route.path, "post", std::move(operation));
+  }
+
   void add_view(const Edge::ViewRoute& route) {
     auto operation = Json::parse(R"({
       "parameters": [{"name": "key", "in": "path", "required": true, "schema": {"type": "string"}}],
@@ -78,7 +91,7 @@ class OpenApiWriter {
     add_operation(route.path + "/{key}", "get", std::move(operation));
   }
 
-  void add_list(const Edge::ListRoute& route) {
+  void add_list(const Edge::ListRoute& route, const Callers& callers) {
     auto operation = Json::parse(R"({
       "parameters": [],
       "responses": {"200": {"description": "One page of the list.", "content": {"application/json": {"schema": {
@@ -95,6 +108,7 @@ class OpenApiWriter {
     };
     for (int i = 0; route.query != nullptr && i < route.query->GetDescriptor()->field_count(); ++i) {
       const auto& field = *route.query->GetDescriptor()->field(i);
+      if (field.name() == callers.field_of(*field.containing_type())) continue;
       Json schemas;
       contract::add_schema(*field.containing_type(), contract::FieldNames::proto, schemas);
       const std::string name(field.name());

@@ -48,6 +48,14 @@ http::Response key_in_use(bool same_request, const telemetry::Metrics& metrics) 
   return response;
 }
 
+http::Response invalid_signature() {
+  return http::problem(401, "Invalid signature", "The request's signature or token was not accepted.");
+}
+
+http::Response no_such_aggregate(const std::string& name, const std::string& key) {
+  return http::problem(404, "There is no such " + name, "'" + key + "' has no events in this service.");
+}
+
 http::Response no_saga_waits(const std::string& step, const std::string& value) {
   if (value.empty())
     return http::problem(400, "The command's key field is empty",

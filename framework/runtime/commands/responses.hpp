@@ -17,6 +17,9 @@ namespace quadrille::runtime {
 [[nodiscard]] http::Response response_to(const Failure& failure, const std::string& shown, const telemetry::Log& log);
 /// For a request whose idempotency key is taken by another request, or by an unfinished one.
 [[nodiscard]] http::Response key_in_use(bool same_request, const telemetry::Metrics& metrics);
+[[nodiscard]] http::Response invalid_signature();
+/// Also for an aggregate that the caller may not see.
+[[nodiscard]] http::Response no_such_aggregate(const std::string& name, const std::string& key);
 /// For a continuing command that is early or unmatched; the two look the same.
 [[nodiscard]] http::Response no_saga_waits(const std::string& step, const std::string& value);
 

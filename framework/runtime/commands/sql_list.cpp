@@ -48,8 +48,8 @@ class SqlList::Rejected final : public std::runtime_error {
   bool is_about_data_;
 };
 
-SqlList::SqlList(const Edge::ListRoute& route, Store& store)
-    : route_(route), store_(store), name_("list " + route.path) {
+SqlList::SqlList(const Edge::ListRoute& route, Store& store, const Callers& callers)
+    : route_(route), store_(store), callers_(callers), name_("list " + route.path) {
   if (route.query != nullptr) check_query_message(route.path, *route.query->GetDescriptor());
   if (!shape_of(route.statement).has_order_by)
     throw Error(Disposition::stop, name_ +
@@ -129,7 +129,7 @@ std::string SqlList::item_of(const std::string& row) const {
 
 http::Response SqlList::page(const http::Request& request, std::unique_ptr<google::protobuf::Message>& query) const {
   if (route_.query != nullptr) query.reset(route_.query->New());
-  const auto parsed = parse_list_request(request, query.get());
+  const auto parsed = parse_list_request(request, callers_, query.get());
   if (const auto* problem = std::get_if<http::Response>(&parsed)) return *problem;
   const auto& [values, limit, offset] = std::get<ListRequest>(parsed);
   std::vector<SqlRow> rows;

@@ -3,6 +3,7 @@
 #include "http/http_message.hpp"
 #include "ports/store.hpp"
 #include "quadrille/edge.hpp"
+#include "runtime/commands/callers.hpp"
 #include "runtime/commands/list_request.hpp"
 
 #include <memory>
@@ -17,8 +18,8 @@ class SqlList {
  public:
   static constexpr std::size_t max_page_bytes = 1U << 20U;
 
-  /// Throws Error(stop) if the declaration is invalid. The route and the store outlive this object.
-  SqlList(const Edge::ListRoute& route, Store& store);
+  /// Throws Error(stop) if the declaration is invalid. The arguments outlive this object.
+  SqlList(const Edge::ListRoute& route, Store& store, const Callers& callers);
 
   /// Has PostgreSQL check the statement, its columns and its privileges, without reading a row. Throws Error(stop) if
   /// it rejects them, and another Error if it cannot tell now.
@@ -43,6 +44,7 @@ class SqlList {
 
   const Edge::ListRoute& route_;
   Store& store_;
+  const Callers& callers_;
   const std::string name_;  ///< for messages
 };
 

@@ -49,7 +49,7 @@ bool Acts::retry(const std::string& message_id, const Edit& edit) {
   auto message = find_pending(transaction->pending(), speaker_.participant, message_id, queue);
   if (!message || !(message->stuck || (message->state == Waiting::retry && message->attempts > 0 && !edit))) return false;
   if (edit && queue != speaker_.participant)
-    throw Error(Disposition::park, "an outgoing message cannot be edited; retry it as it is, or discard it");
+    throw Error(Disposition::park, "an outgoing message or a notice cannot be edited; retry it as it is, or discard it");
   std::string original;
   std::string act = "retry";
   if (edit) {
@@ -75,7 +75,7 @@ bool Acts::discard(const std::string& message_id) {
   std::string queue;
   const auto message = find_pending(transaction->pending(), participant, message_id, queue);
   if (!message || !message->stuck) return false;
-  if (queue != participant && !copy_in(*message))
+  if (queue == export_queue(participant) && !copy_in(*message))
     throw Error(Disposition::park,
                 "a recorded event cannot be discarded; fix the reason why its NATS stream rejects it");
   // What was left to a newer version, its stream has passed.

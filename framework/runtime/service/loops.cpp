@@ -39,7 +39,10 @@ Loops::Loops(const Part& part, const Ports& ports, const telemetry::Log& log, te
                                  .layout = settings_.layout,
                                  .exporter = &*exporter_});
   engine_.emplace(Engine::Context{part, store, *leases_, clock, log, instruments, stopper,
-                                  [this](std::vector<Outbox::Entry> recorded) { relay_->offer(std::move(recorded)); }},
+                                  [this](std::vector<Outbox::Entry> recorded) {
+                                    if (notices_) notices_->note_recorded(recorded);
+                                    relay_->offer(std::move(recorded));
+                                  }},
                   Engine::Settings{.batch = settings_.batch,
                                    .database_connections = settings_.database_connections,
                                    .max_attempts = settings_.retry.max_attempts,
@@ -48,9 +51,11 @@ Loops::Loops(const Part& part, const Ports& ports, const telemetry::Log& log, te
                                    .step_limits = settings_.step_limits,
                                    .drive = settings_.drive});
   commands_.emplace(*engine_, settings_.retry);
+  if (settings_.drive == Drive::threads) notices_.emplace(*engine_, *commands_, settings_.retry, settings_.notice_steps);
   dispatcher_.emplace(*engine_, broker, settings_.retry, settings_.poll, settings_.layout);
   sweeper_.emplace(*engine_, settings_.retry, Sweeper::Settings{});
   housekeeper_.emplace(*engine_, source);
+  if (notices_) notices_->start();
 }
 
 void Loops::follow(const Layout& layout) {
@@ -61,11 +66,13 @@ void Loops::follow(const Layout& layout) {
 
 Loops::~Loops() {
   sweeper_->stop();
+  if (notices_) notices_->stop();
   dispatcher_->stop();
   engine_->stop(settings_.stop_timeout);
   housekeeper_.reset();
   sweeper_.reset();
   dispatcher_.reset();
+  if (notices_) notices_->record_last_attempts();
   if (settings_.drive == Drive::threads && !relay_->drain(settings_.stop_timeout))
     log_.warn("stopped with events in the outbox; the next instance publishes them");
   relay_.reset();

@@ -12,6 +12,8 @@ Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource&
     : settings_(settings), topology_(deployed_topology(part, store, broker)), metered_(broker, instruments.metrics) {
   topology_.replicas = settings.replicas;
   subscribe_durably(store, broker, topology_);
+  std::set<std::string> notice_steps;
+  for (const auto& route : edge.notices()) notice_steps.insert(route.step);
   loops_.emplace(
       part, Loops::Ports{store, source, broker, metered_, clock}, log, instruments, stopper,
       Loops::Settings{.instance = settings.instance,
@@ -22,10 +24,11 @@ Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource&
                       .max_hops = settings.max_hops,
                       .database_connections = settings.database_connections,
                       .step_limits = settings.step_limits,
-                      .layout = topology_.own_layout()});
+                      .layout = topology_.own_layout(),
+                      .notice_steps = std::move(notice_steps)});
   registrar_.emplace(part, broker, log, settings.instance);
   edge_.emplace(
-      part, edge, store, loops_->commands(), clock, log,
+      part, edge, store, loops_->commands(), loops_->notices(), clock, log,
       EdgeService::Settings{.caller_header = settings.http_caller,
                             .limits = {.max_message_bytes = broker.max_message_bytes(), .max_hops = settings.max_hops},
                             .most_at_once = static_cast<std::size_t>(std::max(1, settings.database_connections / 2))});

@@ -11,9 +11,11 @@
 namespace quadrille::runtime {
 
 [[nodiscard]] inline std::string export_queue(const std::string& participant) { return participant + "/exports"; }
+/// Stored webhooks wait there too; see NoticeWorker.
+[[nodiscard]] inline std::string notice_queue(const std::string& participant) { return participant + "/notices"; }
 /// The consumer names of a participant's pending messages.
-[[nodiscard]] inline std::array<std::string, 2> queues_of(const std::string& participant) {
-  return {participant, export_queue(participant)};
+[[nodiscard]] inline std::array<std::string, 3> queues_of(const std::string& participant) {
+  return {participant, export_queue(participant), notice_queue(participant)};
 }
 
 /// The `Nats-Msg-Id` of an event's copy.

@@ -112,6 +112,20 @@ TEST_F(Lists, ParametersAndColumnsKeepTheirValues) {
                                  "count": 0})"));
 }
 
+TEST_F(Lists, TimesAreComparedAsInstants) {
+  edge_.list<Since, Text>("/times",
+                          "SELECT 'row' AS text FROM (VALUES (timestamp '2030-01-31 11:00')) AS t (at) "
+                          "WHERE at >= $1 ORDER BY 1");
+  edge_.list<Since, Text>("/day", "SELECT $1::date AS text ORDER BY 1");
+  start();
+  for (const auto& [time, rows] : std::map<std::string, std::size_t>{{"2030-01-31T11:00:00Z", 1},
+                                                                     {"2030-01-31T13:00:00%2B02:00", 1},
+                                                                     {"2030-01-31T13:00:00.000001%2B02:00", 0},
+                                                                     {"2030-01-31T06:00:00-05:30", 0}})
+    EXPECT_EQ(body_of("/times?since=" + time).at("items").size(), rows) << time;
+  EXPECT_EQ(body_of("/day?since=2030-02-01T01:00:00%2B02:00")["items"][0]["text"], "2030-01-31");
+}
+
 TEST_F(Lists, InvalidParametersGetCauseAndFix) {
   edge_.list<Text, Text>("/uuids", "SELECT $1::uuid AS text ORDER BY 1");
   start();

@@ -1,6 +1,7 @@
 #include "core/envelope.hpp"
 #include "core/subject.hpp"
 #include "jetstream/server_api.hpp"
+#include "postgres/postgres_store.hpp"
 #include "system/recovery/planted_value.hpp"
 
 #include <future>
@@ -66,6 +67,32 @@ class Erasure : public PlantedValue {
     EXPECT_EQ(count("events WHERE key = '" + early + "'", "depot"), 0);
   }
 };
+
+TEST_F(Erasure, ReachesTheCommandInAParkedNotice) {
+  open_post();
+  for (const auto* name : {"depot", "front"}) launch(name);
+  ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
+  ASSERT_TRUE(thanked(1));
+  ASSERT_TRUE(has("depot", "outbox", 0));
+  const std::string email = planted;
+  const Event notice{.id = new_uuid(),
+                     .type = "post.PlaceOrder",
+                     .source = "front",
+                     .stream = {"Order", "own"},
+                     .version = 1,
+                     .saga_id = saga_of("own"),
+                     .payload = std::string{'\x1a', static_cast<char>(email.size())} + email};
+  const WaitingMessage row{.message_id = "notice", .state = Waiting::parked, .message = to_message(notice)};
+  {
+    const auto store = postgres::connect({.url = system_->service_url("front")});
+    const auto transaction = store->begin();
+    transaction->pending().put_waiting("front/notices", std::span(&row, 1));
+    transaction->commit();
+  }
+  ASSERT_TRUE(places_of(planted).contains("front quadrille.waiting"));
+  output_of(0, erasing());
+  EXPECT_EQ(count("waiting WHERE position('(erased)'::bytea IN payload) > 0", "front"), 1);
+}
 
 TEST_F(Erasure, LeavesAPlantedValueNowhereAndKeepsThoseOfOthers) {
   open_post({.services = {dev::tracker_service(binaries(), folder_.path())}});

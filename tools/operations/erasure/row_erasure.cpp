@@ -168,6 +168,10 @@ class RowErasure {
     auto after = *before;
     if (runtime::copy_in(after))
       after.message = erased_export(after.message).value_or(after.message);
+    else if (queue == runtime::notice_queue(participant_.name))
+      after.message.payload =
+          erased_copy(saga_of(after), decoded_header(after.message, "ce-type"), after.message.payload)
+              .value_or(after.message.payload);
     else
       after.message.payload = erased_payload(to_event(after.message));
     if (!after.step.empty() && after.first_failed_at <= scope_.pass.until) after.reason = runtime::erased_text;

@@ -1,0 +1,65 @@
+#include "runtime/commands/callers.hpp"
+
+#include "core/lower_case.hpp"
+#include "http/body.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+
+bool is_short_ascii(const std::string& name) {
+  constexpr std::size_t max_length = 255;
+  return !name.empty() && name.size() <= max_length &&
+         std::ranges::all_of(name, [](char c) { return c >= 0x20 && c < 0x7f; });
+}
+
+void Callers::check_declarations() const {
+  const auto& [fields, views, allows] = edge_.callers();
+  if (header_.empty() && (!fields.empty() || !views.empty() || allows))
+    throw Error(Disposition::stop,
+                "the routes use the caller's identity; set --http-caller to the header in which your proxy names it");
+  for (const auto& entry : fields) {
+    const auto* type = entry.first;
+    const auto start = "caller_field<" + std::string(type->full_name()) + ">: ";
+    const auto* field = type->FindFieldByName(entry.second);
+    if (field == nullptr || field->is_repeated() || field->type() != google::protobuf::FieldDescriptor::TYPE_STRING)
+      throw Error(Disposition::stop, start + "'" + entry.second + "' is not one of its single string fields");
+    const auto takes_it = [&](const auto& route) { return !route.webhook && route.make()->GetDescriptor() == type; };
+    const auto asks_it = [&](const auto& list) { return list.query != nullptr && list.query->GetDescriptor() == type; };
+    if (std::ranges::none_of(edge_.commands(), takes_it) && std::ranges::none_of(edge_.lists(), asks_it))
+      throw Error(Disposition::stop, start + "name the message of a command route, or the query of a list");
+  }
+}
+
+std::optional<http::Response> Callers::check(const http::Request& request) const {
+  if (header_.empty() || is_short_ascii(of(request))) return std::nullopt;
+  return http::problem(
+      401, "Caller not identified",
+      "The reverse proxy must name the caller in the header " + header_ + " (at most 255 printable ASCII characters).");
+}
+
+std::string Callers::of(const http::Request& request) const {
+  return header_.empty() ? "" : request.header(lower_case(header_));
+}
+
+std::string Callers::field_of(const google::protobuf::Descriptor& type) const {
+  const auto found = edge_.callers().fields.find(&type);
+  return found == edge_.callers().fields.end() ? "" : found->second;
+}
+
+std::optional<std::string> Callers::fill(const std::string& caller, google::protobuf::Message& command) const {
+  const auto name = field_of(*command.GetDescriptor());
+  if (name.empty()) return std::nullopt;
+  const auto* field = command.GetDescriptor()->FindFieldByName(name);
+  if (const auto sent = command.GetReflection()->GetString(command, field); !sent.empty() && sent != caller)
+    return "field " + name + " is set to the caller's identity; leave it out";
+  command.GetReflection()->SetString(&command, field, caller);
+  return std::nullopt;
+}
+
+std::function<bool(const Aggregate&)> Callers::access_of(const std::string& caller) const {
+  if (!edge_.callers().allows) return {};
+  return std::bind_front(std::cref(edge_.callers().allows), caller);
+}
+
+}  // namespace quadrille::runtime

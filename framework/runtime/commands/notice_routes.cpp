@@ -1,0 +1,124 @@
+#include "runtime/commands/notice_routes.hpp"
+
+#include "core/key.hpp"
+#include "core/strict_json.hpp"
+#include "core/uuid.hpp"
+#include "http/body.hpp"
+#include "runtime/commands/responses.hpp"
+#include "runtime/commands/webhook_body.hpp"
+#include "runtime/steps/personal_text.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+namespace {
+
+std::string in_element(std::string place, std::size_t index) {
+  const auto star = place.find('*');
+  return star == std::string::npos ? place : place.replace(star, 1, std::to_string(index));
+}
+
+std::size_t count_elements(const WebhookBody& body, const std::string& data) {
+  const auto star = data.find('*');
+  return star == std::string::npos ? 1 : body.size_at(data.substr(0, star == 0 ? 0 : star - 1));
+}
+
+bool is_wanted(const NoticeOptions& options, const WebhookBody& body, std::size_t index) {
+  return std::ranges::all_of(options.when, [&](const auto& condition) {
+    const std::pair<const std::string, std::string> found(condition.first,
+                                                          body.text_at(in_element(condition.first, index)));
+    return std::ranges::count(options.when, found) > 0;
+  });
+}
+
+Notice read_notice(const Part& part, const Edge::NoticeRoute& route, const WebhookBody& body, std::size_t index,
+                   google::protobuf::Message& command) {
+  constexpr std::size_t max_bytes = 64U << 10U;
+  const auto& options = route.options;
+  const auto id = options.id.empty() ? new_uuid() : body.text_at(in_element(options.id, index));
+  if (id.empty()) throw JsonError("the request has no delivery id at " + in_element(options.id, index));
+  body.read(in_element(options.data, index), command);
+  if (command.ByteSizeLong() > max_bytes)
+    throw JsonError("its fields exceed 64 KiB; leave large ones out of the command");
+  const auto& step = part.step(route.step);
+  if (const auto key = part.key_of(command); !is_key(key) && (!key.empty() || !step.declared->continues.empty()))
+    throw JsonError("its key field is empty, or has control characters or spaces at its ends");
+  return {.step = &step,
+          .command = command.SerializeAsString(),
+          .idempotency_key = webhook_key(route.path, id),
+          .keep = options.keep,
+          .may_be_dropped = options.may_be_dropped};
+}
+
+}  // namespace
+
+void check_notice_routes(const Part& part, const Edge& edge) {
+  for (const auto& route : edge.notices()) {
+    const auto require = [&](bool holds, const std::string& fix) {
+      if (!holds) throw Error(Disposition::stop, "notice " + route.path + ": " + fix);
+    };
+    const auto& options = route.options;
+    const auto& step = *part.step(route.step).declared;
+    const auto has_star = [](const std::string& place) { return place.find('*') != std::string::npos; };
+    require(step.start == contract::Start::command && step.input == route.command->GetTypeName(),
+            "name a step whose command is " + std::string(route.command->GetTypeName()));
+    require(options.verify != nullptr,
+            "set `verify` to a check of the signature, such as those in quadrille/signature.hpp");
+    require(options.keep.count() > 0 && options.keep <= std::chrono::days(365),
+            "set `keep` to between 1 s and 365 days");
+    require(options.id.empty() || has_star(options.id) == has_star(options.data),
+            "write `*` in both `id` and `data`, because each element of an array needs its own id");
+    require(has_star(options.data) ||
+                std::ranges::none_of(options.when, [&](const auto& one) { return has_star(one.first); }),
+            "`when` has a `*`, so write one in `data` too");
+    require(std::ranges::count(edge.commands(), route.path, &Edge::CommandRoute::path) == 0,
+            "a command has the same path; give each a path of its own");
+  }
+}
+
+http::Response receive_notices(const Edge& edge, NoticeWorker& worker, const http::Request& request,
+                               MessagePtr& command) {
+  const auto& context = worker.context();
+  const auto refuse = [&](const char* result, http::Response response, const std::string& cause) {
+    context.instruments.metrics.add(telemetry::Counter::notices, {result});
+    context.log.warn("a request to " + request.path + " was refused: " + cause);
+    return response;
+  };
+  std::vector<const Edge::NoticeRoute*> routes;
+  for (const auto& route : edge.notices())
+    if (route.path == request.path && route.options.verify({request.headers, request.body})) routes.push_back(&route);
+  if (routes.empty())
+    return refuse("unverified", invalid_signature(),
+                  "its signature is invalid; check the secret and this machine's clock");
+
+  std::vector<Notice> notices;
+  std::optional<http::Response> problem;
+  // An invalid element does not keep the others of its request from being stored.
+  const auto or_problem = [&](const auto& read) {
+    try {
+      read();
+    } catch (const JsonError& error) {
+      if (!problem)
+        problem = refuse("invalid", http::problem(400, "The body is not a valid notice", error.what()),
+                         command ? without_personal(error.what(), *command) : "its body is neither JSON nor a form");
+    }
+  };
+  or_problem([&] {
+    const WebhookBody body(request);
+    for (const auto* route : routes) {
+      command.reset(route->command->New());
+      for (std::size_t i = 0, count = count_elements(body, route->options.data); i < count; ++i) {
+        if (!is_wanted(route->options, body, i)) continue;
+        command->Clear();
+        or_problem([&] { notices.push_back(read_notice(context.part, *route, body, i, *command)); });
+      }
+    }
+  });
+  if (!worker.accept(notices))
+    return unavailable("Too many notices are stored, and no saga waits for this one yet. Send it again later.");
+  if (problem) return *problem;
+  if (notices.empty()) context.instruments.metrics.add(telemetry::Counter::notices, {"ignored"});
+  return {200, http::json_object({{"notice", notices.empty() ? "ignored" : "accepted"}}), "application/json", {}};
+}
+
+}  // namespace quadrille::runtime

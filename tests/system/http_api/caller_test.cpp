@@ -1,0 +1,93 @@
+#include "runtime/commands/openapi.hpp"
+#include "system/http_api/licence.hpp"
+
+namespace licence {
+namespace {
+
+using State = Sales::State;
+using Folded = Sales::Folded;
+
+void keep_customers_apart(quadrille::Edge& edge) {
+  edge.caller_field<BuyLicence>("account");
+  edge.caller_field<SaleQuery>("account");
+  edge.access<Folded>([](const std::string& caller, const State& sale) {
+    return caller == sale.last<Bought>().account() || caller == "support";
+  });
+}
+
+class Customers : public Shop {
+ protected:
+  Customers() {
+    settings_.http_caller = "X-User";
+    keep_customers_apart(edge_);
+    edge_.view<Folded>("/sales", [](const std::string&, const State& sale, const std::string& caller) {
+      auto view = quadrille::from<SaleView>(sale.last<Bought>());
+      view.set_seen_by(caller);
+      return view;
+    });
+    edge_.view<Folded>("/plain", [](const std::string&, const State&) { return SaleView(); });
+    edge_.list<SaleQuery, stall::OrderRow>(
+        "/sales", "SELECT * FROM orders WHERE account = $1 AND cents >= coalesce($2::int, 0) ORDER BY id");
+  }
+  httplib::Response get_as(const std::string& caller, const std::string& address) {
+    return send({.method = "GET", .path = address, .headers = {{"X-User", caller}}});
+  }
+  httplib::Response post_as(const std::string& caller, const std::string& path, const std::string& body) {
+    return post(path, body, {{"X-User", caller}});
+  }
+};
+
+TEST_F(Customers, CommandGetsTheCallerAndNoBodyOverridesIt) {
+  start();
+  const auto refused = post_as("ada", "/sales", R"({"sale_id": "1", "account": "bob"})");
+  EXPECT_EQ(refused.status, 400);
+  EXPECT_THAT(refused.body, ::testing::HasSubstr("field account is set to the caller's identity"));
+  EXPECT_EQ(post("/sales", R"({"sale_id": "1", "account": "bob"})").status, 401);
+  EXPECT_EQ(post_as("ada", "/sales", R"({"sale_id": "1"})").status, 201);
+  EXPECT_EQ(post_as("ada", "/sales", R"({"sale_id": "2", "account": "ada"})").status, 201);
+  EXPECT_EQ(get_as("support", "/sales/1").body, "{\"account\":\"ada\",\"seen_by\":\"support\"}\n");
+}
+
+TEST_F(Customers, ReadAndCancelOnlyTheirOwnSales) {
+  start();
+  const auto saga = nlohmann::json::parse(post_as("ada", "/sales", R"({"sale_id": "1"})").body).value("saga_id", "");
+  ASSERT_TRUE(reaches("1", "Bought Requested"));
+  for (const auto& address : std::vector<std::string>{"/sales/1", "/plain/1", "/quadrille/sagas/" + saga + "?key=1"}) {
+    EXPECT_EQ(get_as("ada", address).status, 200) << address;
+    EXPECT_EQ(get_as("bob", address).status, 404) << address;
+    EXPECT_EQ(get(address).status, 401) << address;
+  }
+  const auto while_it_waits = post_as("bob", "/cancel", R"({"sale_id": "1"})");
+  EXPECT_EQ(while_it_waits.status, 404);
+  EXPECT_EQ(post_as("bob", "/sales", R"({"sale_id": "1"})").status, 404);
+  EXPECT_EQ(history("1"), "Bought Requested");
+  EXPECT_EQ(post_as("ada", "/cancel", R"({"sale_id": "1"})").status, 201);
+  EXPECT_EQ(post_as("ada", "/cancel", R"({"sale_id": "1"})").status, 410);
+  EXPECT_EQ(post_as("bob", "/cancel", R"({"sale_id": "1"})").body, while_it_waits.body) << "it tells nothing";
+}
+
+TEST_F(Customers, ListGetsTheCallerAndNoParameterOverridesIt) {
+  start();
+  EXPECT_EQ(get_as("bob & co+", "/sales").body, "{\"items\":[{\"id\":\"121\",\"cents\":1210}]}\n");
+  EXPECT_EQ(nlohmann::json::parse(get_as("ada", "/sales?min_cents=1190&limit=1").body)["next"],
+            "/sales?limit=1&min_cents=1190&offset=1");
+  EXPECT_EQ(get_as("eve", "/sales?account=ada").status, 400);
+  const auto document = nlohmann::json::parse(quadrille::runtime::openapi_document(sales_, edge_));
+  EXPECT_EQ(document["paths"]["/sales"]["get"]["parameters"][0]["name"], "min_cents");
+}
+
+TEST_F(Customers, MissingHeaderOrWrongFieldStopsTheStart) {
+  settings_.http_caller = "";
+  expect_no_start("set --http-caller");
+  settings_.http_caller = "X-User";
+  for (const std::string name : {"acount", "at_once"}) {
+    edge_.caller_field<BuyLicence>(name);
+    expect_no_start("caller_field<licence.BuyLicence>: '" + name + "' is not one of its single string fields");
+  }
+  keep_customers_apart(edge_);
+  edge_.caller_field<Bought>("account");
+  expect_no_start("caller_field<licence.Bought>: name the message of a command route");
+}
+
+}  // namespace
+}  // namespace licence
