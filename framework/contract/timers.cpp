@@ -92,6 +92,16 @@ bool limits_other_outcome(const Model& model, const Step& timer, const Step& ste
 
 }  // namespace
 
+bool keeps_waiting(const Model& model, const Step& step, const EventType& event) {
+  if (std::ranges::count(step.continues, event.name) == 0) return false;
+  const auto may_succeed = [&](const std::string& name) {
+    const auto& other = model.events.at(name);
+    return !other.failure && !step.leaves_open(other) && (step.loop_exit().empty() || name == step.loop_exit());
+  };
+  return step.kind != v1::PIVOT || !may_succeed(event.name) ||
+         (!event.is_end() && std::ranges::count_if(step.emits(), may_succeed) > 1);
+}
+
 bool others_may_repeat(const Model& model, const Step& step) {
   return step.start == Start::any_of && step.triggers.size() > 1 &&
          std::ranges::any_of(step.triggers, [&](const std::string& name) {
@@ -121,7 +131,7 @@ bool ends_wait(const Model& model, const Step& timer, const Step& step, const Ev
                                                           surely_goes_on(model, *participant, *arming, event.name)))
     return true;
   if (!arms && step.is_rival_of(timer) && !step.leaves_open(event) && (!step.bound || exits) &&
-      std::ranges::count(step.continues, event.name) == 0)
+      !keeps_waiting(model, step, event))
     return true;
   if (!event.is_end() || !is_timeout(model, timer) || (arms && !is_a_choice(model, step, event))) return false;
   return (arms || !cleans_up(timer) || event.has_role(v1::SagaRole::END_DONE)) &&

@@ -81,10 +81,41 @@ WaitRules::Effect effect_of_rival(const Model& model, const Participant& partici
   return rival.timeout && !event.failure ? Effect::hands_over : Effect::closes;
 }
 
+bool is_pivot_decision(const Model& model, const Step& step, const std::string& name) {
+  const auto& event = model.events.at(name);
+  return step.kind == v1::PIVOT && std::ranges::count(step.emits(), name) > 0 && !step.leaves_open(event) &&
+         !keeps_waiting(model, step, event) && (step.loop_exit().empty() || name == step.loop_exit());
+}
+
+std::set<std::string> opening_events(const Model& model, const Step& step) {
+  std::set<std::string> events(step.continues.begin(), step.continues.end());
+  const auto decides = [&](const std::string& name) { return is_pivot_decision(model, step, name); };
+  const auto refuses = [&](const std::string& name) { return model.events.at(name).failure && decides(name); };
+  if (std::ranges::any_of(step.emits(), refuses)) std::erase_if(events, decides);
+  return events;
+}
+
+bool only_renews(const Participant& participant, const Step& step, const std::string& event) {
+  const auto shares_wait = [&](const std::string& name) {
+    return name != event && std::ranges::count(step.continues, name) > 0;
+  };
+  return std::ranges::all_of(participant.steps, [&](const Step& other) {
+    const auto is_new_timeout = [&](const Step& timer) {
+      return timer.timeout && timer.timeout->armed_by == other.name && timer.is_rival_of(step);
+    };
+    return std::ranges::count(other.emits(), event) == 0 || (std::ranges::any_of(other.continues, shares_wait) &&
+                                                             std::ranges::none_of(participant.steps, is_new_timeout));
+  });
+}
+
 }  // namespace
 
 WaitRules wait_rules(const Model& model, const Participant& participant, const Step& step) {
-  WaitRules rules{.effects = {}, .resumed_by = resuming_events(model, participant, step), .foreclosed_by = {}};
+  WaitRules rules;
+  rules.opened_by = opening_events(model, step);
+  rules.resumed_by = resuming_events(model, participant, step);
+  for (const auto& name : rules.opened_by)
+    if (only_renews(participant, step, name)) rules.renewed_by.insert(name);
   for (const auto& name : step.emits()) rules.effects[name] = WaitRules::Effect::answers;
   for (const auto& other : participant.steps)
     for (const auto& name : other.emits()) {
@@ -97,6 +128,10 @@ WaitRules wait_rules(const Model& model, const Participant& participant, const S
       auto& effect = rules.effects[name];
       effect = std::max(effect, effect_of_rival(model, participant, step, other, event));
     }
+  for (const auto& [name, effect] : rules.effects)
+    if (effect == WaitRules::Effect::closes ||
+        (effect == WaitRules::Effect::answers && is_pivot_decision(model, step, name)))
+      rules.decided_by.insert(name);
   return rules;
 }
 

@@ -17,7 +17,14 @@ struct WaitRules {
     hands_over,  ///< a rival timer has run; pauses the wait if `resumed_by` is still to come, and closes it otherwise
     pauses,      ///< a rival has begun another round, which can open the wait again
   };
+  /// The events of `continues`, without a pivot's success if a further run could reverse that with a failure.
+  std::set<std::string> opened_by;
   std::map<std::string, Effect> effects;  ///< by event
+  /// The decisions among the events of `effects`.
+  std::set<std::string> decided_by;
+  /// The events of `opened_by` that only other commands of the same wait record, such as a change of address. They do
+  /// not open a wait that has been decided, unless their command continues from that decision.
+  std::set<std::string> renewed_by;
   /// Events that arm a further timer that the step settles. They resume a paused wait, unless they preceded it.
   std::set<std::string> resumed_by;
   /// Events after which a wait that is not open can no longer open in their saga.

@@ -1,6 +1,7 @@
 #include "history/rules.hpp"
 
 #include "contract/identity.hpp"
+#include "contract/timers.hpp"
 #include "contract/waits.hpp"
 
 #include <algorithm>
@@ -20,9 +21,8 @@ bool ends_one_of(const EventType& event, const std::set<std::string>& sagas) {
 }
 
 /// An observer decides nothing. Nor does an event that keeps a wait open, or that only begins the next round of a loop.
-bool is_decision(const contract::Step& step, const EventType& event) {
-  if (step.kind == v1::OBSERVER || step.leaves_open(event) || std::ranges::count(step.continues, event.name) > 0)
-    return false;
+bool is_decision(const contract::Model& model, const contract::Step& step, const EventType& event) {
+  if (step.kind == v1::OBSERVER || step.leaves_open(event) || contract::keeps_waiting(model, step, event)) return false;
   const auto exit = step.loop_exit();
   return exit.empty() || event.name == exit || step.emits().size() > 2;
 }
@@ -96,9 +96,8 @@ void Rules::plan_rivals(const contract::Step& step, Plan& plan) const {
   Types awaited;
   Types resuming;
   for (const auto& name : step.continues) awaited.insert(&model_.events.at(name));
-  if (!awaited.empty())
-    for (const auto& name : contract::wait_rules(model_, participant_, step).resumed_by)
-      resuming.insert(&model_.events.at(name));
+  const auto wait = awaited.empty() ? contract::WaitRules() : contract::wait_rules(model_, participant_, step);
+  for (const auto& name : wait.resumed_by) resuming.insert(&model_.events.at(name));
   bool decides_once = false;
   for (const auto& rival : participant_.steps) {
     if (!rival.is_rival_of(step) || (step.timeout && step.timeout->armed_by == rival.name)) continue;
@@ -107,7 +106,7 @@ void Rules::plan_rivals(const contract::Step& step, Plan& plan) const {
     const auto* arming = rival.timeout ? participant_.find_step(rival.timeout->armed_by) : nullptr;
     for (const auto& name : rival.emits()) {
       const auto* event = &model_.events.at(name);
-      if (!is_decision(rival, *event) || awaited.contains(event)) continue;
+      if (!is_decision(model_, rival, *event) || awaited.contains(event)) continue;
       plan.decisions.insert(event);
       if (!event->shared && (contract::is_outside_sagas(model_, step) || contract::is_outside_sagas(model_, rival)))
         plan.of_any_saga.insert(event);
@@ -118,8 +117,12 @@ void Rules::plan_rivals(const contract::Step& step, Plan& plan) const {
     }
   }
   for (const auto* event : plan.emits)
-    if (decides_once && is_decision(step, *event) && plan.decisions.insert(event).second && event->failure)
+    if (decides_once && is_decision(model_, step, *event) && !awaited.contains(event) &&
+        plan.decisions.insert(event).second && event->failure)
       plan.reopened_by[event] = awaited;
+  for (auto& [decision, events] : plan.reopened_by)
+    if (wait.decided_by.contains(decision->name))
+      std::erase_if(events, [&](const auto* event) { return wait.renewed_by.contains(event->name); });
 }
 
 std::optional<Fact> Rules::fact_of(const std::string& type, std::string_view trace_context) const {

@@ -41,6 +41,7 @@ Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transacti
   Wait wait;
   std::map<std::string, std::set<std::string>> runs;  // by saga: the causes of the step's events
   std::set<std::string> resumed;                      // the sagas that have recorded an event of `resumed_by`
+  std::set<std::string> since_decision;               // the ids of the event that has decided, and of later ones
   bool can_resume = false;
   transaction.events().for_each(stream, [&](const Event& event) {
     for (const auto& message : part.read(event.type, event.payload)) {
@@ -54,15 +55,21 @@ Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transacti
           wait.cause.traceparent.find(Scope::of(event.traceparent).item_text()) != std::string::npos;
       const bool resumes = rules.resumed_by.contains(type);
       if (resumes) resumed.insert(event.saga_id);
-      if (std::ranges::count(declared.continues, type) > 0 &&
+      if (!since_decision.empty() && event.saga_id == wait.cause.saga_id) {
+        if (rules.renewed_by.contains(type) && !since_decision.contains(event.causation_id)) continue;
+        since_decision.insert(event.id);
+      }
+      if (rules.opened_by.contains(type) &&
           (step.correlation.empty() || string_field(*message, step.correlation) == value)) {
         wait = {Wait::State::open, cause, ""};
+        since_decision.clear();
         can_resume = !rules.resumed_by.empty() && !resumed.contains(event.saga_id);
       } else if (concerns_wait && resumes && can_resume) {
         wait.state = Wait::State::open;
       } else if (concerns_wait && rules.effects.contains(type)) {
         wait.state = state_after(wait.state, rules.effects.at(type), can_resume);
         wait.ended_by = message->GetDescriptor()->name();
+        if (rules.decided_by.contains(type)) since_decision.insert(event.id);
       } else if (known != nullptr && known->has_role(v1::SagaRole::START)) {
         if (!pending && event.saga_id != wait.cause.saga_id) wait = {};
       } else if ((known != nullptr && wait.state == Wait::State::unknown &&

@@ -104,6 +104,32 @@ void failure_that_strands(const Context& context, const SagaFlow& saga, Graph::N
                   saga.saga().name);
 }
 
+/// QDR110: the runtime cannot tell which of a pivot's successes decides, so one that does leaves the timer armed.
+void success_that_keeps_waiting(const Context& context, const SagaFlow& saga, Graph::Node pivot) {
+  const auto& graph = context.graph;
+  const auto& step = graph.step(pivot);
+  const auto timer = std::ranges::find_if(saga.steps(), [&](Graph::Node other) {
+    return graph.step(other).timeout && graph.step(other).is_rival_of(step);
+  });
+  if (step.kind != v1::PIVOT || timer == saga.steps().end()) return;
+  for (const auto& name : step.emits()) {
+    const auto node = graph.event_node(name);
+    const auto& event = graph.event(node);
+    const auto waits_again = [&](Graph::Node other) {
+      return other == pivot || graph.is_awaited(other) || (graph.is_step(other) && graph.step(other).is_rival_of(step));
+    };
+    const auto follows = [&](Graph::Node end) { return !saga.way_without({node}, end, waits_again).empty(); };
+    if (!event.failure && !step.leaves_open(event) && contract::keeps_waiting(graph.model(), step, event) &&
+        std::ranges::any_of(saga.saga().done, follows))
+      context.add("QDR110", Severity::warning, {pivot, node},
+                  graph.label(*timer) + " can still run after " + event.short_name + ", because " + graph.label(pivot) +
+                      " has several successes and names this one in its continues",
+                  "name the successes that decide nothing in the leaves_open of " + step.name + ", or remove " +
+                      event.short_name + " from its continues",
+                  {}, saga.saga().name);
+  }
+}
+
 /// QDR166
 void timer_after_completion(const Context& context, const SagaFlow& saga, Graph::Node timer) {
   const auto& graph = context.graph;
@@ -152,6 +178,7 @@ void check_waits(const Context& context) {
       if (!runs_here(graph, node) || graph.conducts(node)) continue;
       reply_outside_its_saga(context, saga, node);
       failure_that_strands(context, saga, node);
+      if (!graph.step(node).continues.empty()) success_that_keeps_waiting(context, saga, node);
       if (graph.step(node).timeout) timer_after_completion(context, saga, node);
     }
 }
