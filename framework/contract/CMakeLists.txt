@@ -1,4 +1,4 @@
 quadrille_library(contract
-  SOURCES completion.cpp or_fails.cpp saga_timeout.cpp cpp_names.cpp declared.cpp expand.cpp short_form.cpp durations.cpp external.cpp external_json.cpp fingerprint.cpp identity.cpp read_step.cpp timers.cpp json_message.cpp json_schema.cpp key_field.cpp model.cpp orchestration.cpp open_events.cpp origin.cpp paths.cpp saga_data.cpp slips.cpp personal.cpp progress_events.cpp protobuf_compat.cpp read.cpp read_orchestration.cpp references.cpp topology.cpp undo_loops.cpp unsupported.cpp waits.cpp
+  SOURCES completion.cpp or_fails.cpp saga_timeout.cpp cpp_names.cpp declared.cpp expand.cpp short_form.cpp durations.cpp external.cpp external_json.cpp fingerprint.cpp identity.cpp read_step.cpp timers.cpp json_message.cpp json_schema.cpp key_field.cpp loops.cpp model.cpp orchestration.cpp open_events.cpp origin.cpp paths.cpp saga_data.cpp slips.cpp personal.cpp progress_events.cpp protobuf_compat.cpp read.cpp read_orchestration.cpp references.cpp topology.cpp undo_loops.cpp unsupported.cpp waits.cpp
   DEPS quadrille::core quadrille::options
   PRIVATE nlohmann_json::nlohmann_json $<TARGET_NAME_IF_EXISTS:absl::log_globals>)

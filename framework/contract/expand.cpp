@@ -1,6 +1,7 @@
 #include "contract/expand.hpp"
 
 #include "contract/declared.hpp"
+#include "contract/loops.hpp"
 #include "contract/open_events.hpp"
 
 #include <algorithm>
@@ -62,10 +63,15 @@ void write_defaults(const ServiceDescriptor& service, FileDescriptorProto& file)
   proto.mutable_options()->ClearExtension(v1::service_participant);
   proto.mutable_options()->ClearExtension(v1::service_stream);
   const auto open = implied_open_events(*service.file());
+  auto inner = inner_loops(*service.file());
   for (int m = 0; m < service.method_count(); ++m) {
     auto option = step_option(*service.method(m));
+    const auto name = participant_option(service).name() + "." + proto.method(m).name();
     for (const auto& [step, event] : open)
-      if (step == participant_option(service).name() + "." + proto.method(m).name()) option.add_leaves_open(event);
+      if (step == name) option.add_leaves_open(event);
+    for (const auto& loop : inner[name])
+      if (const auto& resets = option.bound().resets(); std::find(resets.begin(), resets.end(), loop) == resets.end())
+        option.mutable_bound()->add_resets(loop);
     if (option.ByteSizeLong() > 0) *proto.mutable_method(m)->mutable_options()->MutableExtension(v1::step) = option;
   }
   *file.mutable_options()->MutableExtension(v1::participant) = participant_option(service);

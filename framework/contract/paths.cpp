@@ -3,11 +3,13 @@
 namespace quadrille::contract {
 namespace {
 
-std::set<std::string> reach(const std::multimap<std::string, std::string>& edges, std::vector<std::string> found) {
+std::set<std::string> reach(const std::multimap<std::string, std::string>& edges, std::vector<std::string> found,
+                            const std::set<std::string>& avoided) {
+  std::erase_if(found, [&](const std::string& node) { return avoided.contains(node); });
   std::set<std::string> all(found.begin(), found.end());
   for (std::size_t i = 0; i < found.size(); ++i)
     for (auto [edge, end] = edges.equal_range(found[i]); edge != end; ++edge)
-      if (all.insert(edge->second).second) found.push_back(edge->second);
+      if (!avoided.contains(edge->second) && all.insert(edge->second).second) found.push_back(edge->second);
   return all;
 }
 
@@ -31,10 +33,25 @@ Paths::Paths(const Model& model, const std::function<bool(const Step&)>& include
     }
 }
 
-std::set<std::string> Paths::after(std::vector<std::string> starts) const { return reach(next_, std::move(starts)); }
+std::set<std::string> Paths::after(std::vector<std::string> starts, const std::set<std::string>& avoided) const {
+  return reach(next_, std::move(starts), avoided);
+}
 
-std::set<std::string> Paths::before(std::vector<std::string> starts) const {
-  return reach(previous_, std::move(starts));
+std::set<std::string> Paths::before(std::vector<std::string> starts, const std::set<std::string>& avoided) const {
+  return reach(previous_, std::move(starts), avoided);
+}
+
+std::vector<std::string> Paths::next(const std::string& node) const {
+  std::vector<std::string> nodes;
+  for (auto [edge, end] = next_.equal_range(node); edge != end; ++edge) nodes.push_back(edge->second);
+  return nodes;
+}
+
+std::vector<std::string> Paths::roots() const {
+  std::vector<std::string> nodes;
+  for (const auto& [from, to] : next_)
+    if (!previous_.contains(from)) nodes.push_back(from);
+  return nodes;
 }
 
 std::vector<const Step*> Paths::steps_after(std::vector<std::string> starts) const {

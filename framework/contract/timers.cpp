@@ -130,7 +130,7 @@ bool ends_wait(const Model& model, const Step& timer, const Step& step, const Ev
   if (limits_other_outcome(model, timer, step, event) && ((!event.is_public && others_may_repeat(model, step)) ||
                                                           surely_goes_on(model, *participant, *arming, event.name)))
     return true;
-  if (!arms && step.is_rival_of(timer) && !step.leaves_open(event) && (!step.bound || exits) &&
+  if (!arms && step.is_rival_of(timer) && !step.leaves_open(event) && (!step.bound || step.bound->max == 0 || exits) &&
       !keeps_waiting(model, step, event))
     return true;
   if (!event.is_end() || !is_timeout(model, timer) || (arms && !is_a_choice(model, step, event))) return false;

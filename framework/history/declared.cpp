@@ -5,7 +5,7 @@
 namespace quadrille::history {
 
 Declared::Declared(const contract::Model& model, Knowledge knowledge)
-    : knowledge_(knowledge), graph_(model), sagas_(history::sagas(graph_)) {
+    : knowledge_(knowledge), graph_(model), sagas_(history::sagas(graph_)), inner_loops_(contract::inner_loops(model)) {
   std::vector<Graph::Node> done;
   for (const auto node : graph_.all_events()) {
     event_by_type_[graph_.event(node).name] = node;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "contract/loops.hpp"
 #include "history/graph.hpp"
 #include "history/rules.hpp"
 
@@ -35,11 +36,13 @@ class Declared {
   /// The event is an orchestrator's command to compensate.
   [[nodiscard]] bool commands_undo(Graph::Node event) const;
   [[nodiscard]] const Rules& rules(const std::string& participant) const;
+  [[nodiscard]] const contract::InnerLoops& inner_loops() const { return inner_loops_; }
 
  private:
   Knowledge knowledge_;
   Graph graph_;
   std::vector<SagaView> sagas_;
+  contract::InnerLoops inner_loops_;
   NodeSet may_complete_;
   std::unordered_map<std::string, Graph::Node> event_by_type_;
   std::unordered_map<std::string, int> saga_by_name_;

@@ -197,6 +197,8 @@ struct Inspection {
     for (const auto& happening : instance.happened) {
       if (happening.step < 0 || graph.is_per_item(happening.step)) continue;
       const auto& step = graph.step(happening.step);
+      if (const auto inner = declared.inner_loops().find(step.full_name()); inner != declared.inner_loops().end())
+        for (const auto& loop : inner->second) rounds.erase(loop);
       if (!step.bound) continue;
       const auto* before = std::exchange(last, &happening);
       const bool same_run = before != nullptr && before->step == happening.step && before->cause == happening.cause;

@@ -2,6 +2,7 @@
 
 #include "contract/fingerprint.hpp"
 #include "contract/identity.hpp"
+#include "contract/loops.hpp"
 #include "contract/open_events.hpp"
 #include "contract/orchestration.hpp"
 #include "contract/origin.hpp"
@@ -105,6 +106,7 @@ void Part::plan(const std::map<std::string, std::chrono::milliseconds>& timeouts
   for (const auto& [name, event] : model_.events)
     if (orchestrates() && !event.command_to.empty()) categories.insert(event.aggregate);
   command_categories_.assign(categories.begin(), categories.end());
+  auto inner_loops = contract::inner_loops(*contract.file());
   for (const auto& step : declared().steps) {
     const auto& method = *contract.FindMethodByName(step.rpc);
     auto planned = std::make_unique<PlannedStep>();
@@ -114,6 +116,7 @@ void Part::plan(const std::map<std::string, std::chrono::milliseconds>& timeouts
     planned->begins_anew = declared().begins_anew(step);
     planned->fan_out = step.fan_out();
     planned->correlation = contract::correlation_field(model_, step);
+    planned->inner_loops = inner_loops[step.full_name()];
     planned->outside_sagas = contract::is_outside_sagas(model_, step);
     for (const auto& event : step.emits()) emitted_.insert(event);
     for (const auto& event : step.emits())

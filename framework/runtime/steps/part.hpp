@@ -43,6 +43,7 @@ struct PlannedStep {
   std::multimap<std::string, std::string> ends_waits;  ///< by event: the timers that it cancels
   std::string fan_out;                                 ///< contract::Step::fan_out()
   std::string correlation;                             ///< contract::correlation_field()
+  std::set<std::string> inner_loops;                   ///< contract::inner_loops()
   bool outside_sagas = false;
   mutable std::atomic<bool> has_warned_of_add = false;
   /// In an older base class: this process has seen the step's signature ask the rules before it runs.

@@ -38,11 +38,17 @@ Scope scope_after(const PlannedStep& step, Scope scope, const std::multiset<std:
   const auto& declared = *step.declared;
   const auto& bound = declared.bound;
   const bool perpetual = step.begins_anew && declared.timeout;
+  const bool exits = events.contains(declared.loop_exit());
+  for (const auto& inner : step.inner_loops) {
+    if (exits || scope.rounds(inner) == 0) continue;
+    scope.set_rounds(inner, 0);
+    // The first run of a command counts no round, so the loop would repeat the idempotency keys of its first entry.
+    if (!bound && !perpetual) scope.set_repetitions("after " + declared.full_name(), 1);
+  }
   // An orchestrator repeats a command under the same idempotency key.
   if ((!bound && !perpetual) || step.arms_what_it_chooses) return scope;
   const auto loop = loop_name(declared);
   const auto finished = scope.rounds(loop);
-  const bool exits = events.contains(declared.loop_exit());
   if (bound && bound->max > 0 && finished >= bound->max && !exits && surely_repeats(declared, events))
     exceed_bound(declared, *bound);
   scope.set_rounds(loop, exits ? 0 : finished + 1);

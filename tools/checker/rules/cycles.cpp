@@ -1,5 +1,6 @@
 #include "checker/components.hpp"
 #include "checker/rules.hpp"
+#include "contract/loops.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -30,7 +31,13 @@ void collect_unbounded(const Graph& graph, std::vector<Component> components, st
   while (!components.empty()) {
     const auto component = std::move(components.back());
     components.pop_back();
-    const auto bounded = bounded_steps(graph, component);
+    auto bounded = bounded_steps(graph, component);
+    // A cycle that is meant to run forever may set back the loops within it.
+    const auto restarts_loops = [&](Graph::Node node) {
+      return graph.is_step(node) && graph.begins_anew(node) && graph.step(node).bound &&
+             !graph.step(node).bound->resets.empty();
+    };
+    if (bounded.empty()) std::ranges::copy_if(component, std::back_inserter(bounded), restarts_loops);
     if (bounded.empty()) {
       unbounded.push_back(component);
       continue;
@@ -166,12 +173,28 @@ void bound_that_bounds_nothing(const Context& context) {
                         ", which continues the cycle, even when it leaves by '" + step.bound->exit + "'",
                     "put the event that continues the cycle and the exit into one oneof");
       for (std::size_t i = 0; i < group.fields.size(); ++i)
-        if (group.fields[i] == step.bound->exit && back(group.events[i]))
+        if (!step.bound->exit.empty() && group.fields[i] == step.bound->exit && back(group.events[i]))
           context.add(
               "QDR144", Severity::error, {node, graph.event_node(group.events[i])},
               "the exit '" + step.bound->exit + "' of " + graph.label(node) + "'s bound leads back into the cycle",
               "name a field of its outcome whose event leaves the cycle");
     }
+  }
+}
+
+/// QDR144: the participant of an outer loop does not see the inner one, whose count therefore adds up.
+void inner_loop_in_another_file(const Context& context) {
+  const auto& graph = context.graph;
+  auto everywhere = contract::inner_loops(graph.model());
+  for (const auto node : graph.all_steps()) {
+    const auto& step = graph.step(node);
+    for (const auto& loop : everywhere[step.full_name()])
+      if (!(step.bound && std::ranges::count(step.bound->resets, loop) > 0) &&
+          !contract::inner_loops(graph.model(), step.location.file)[step.full_name()].contains(loop))
+        context.add("QDR144", Severity::warning, {node},
+                    "the count of loop " + loop + " adds up over the rounds of " + graph.label(node) +
+                        ", whose file does not have the whole loop",
+                    "add bound: { resets: \"" + loop + "\" } to " + step.name);
   }
 }
 
@@ -182,6 +205,7 @@ void check_cycles(const Context& context) {
   conversation(context);
   cycle_of_compensations(context);
   bound_that_bounds_nothing(context);
+  inner_loop_in_another_file(context);
 }
 
 }  // namespace quadrille::checker
