@@ -224,6 +224,10 @@ const std::vector<RuleText>& rule_book() {
       {"QDR185", "a field of an orchestrator's data that copying gets wrong",
        "A command carries an empty or outdated value, so a step charges or refunds the wrong amount.",
        "Name the field like its source, mark it optional in a reply that changes it, and let a compensation take the results of its step from the event that it undoes."},
+      {"QDR186", "a message with the keys of two sagas",
+       "The message takes the key of the saga that its file declares first. Two returns of one order then share an "
+       "aggregate, and the second is refused.",
+       "Declare the saga first whose messages have both keys, or mark the key field of each message."},
       {"QDR190", "a short duplicate window",
        "The relay republishes unacknowledged events. After the window, the broker stores them twice.",
        "Set duplicate_window to two minutes or more."},

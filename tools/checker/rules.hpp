@@ -58,6 +58,7 @@ void check_configuration(const Context& context);  // QDR190 QDR191 QDR192
 void check_care(const Context& context);           // QDR178
 void check_references(const Context& context, const google::protobuf::DescriptorPool& types);  // QDR184
 void check_saga_data(const Context& context, const google::protobuf::DescriptorPool& types);  // QDR185
+void check_keys(const Context& context, const google::protobuf::DescriptorPool& types);  // QDR186
 void check_reminders(const Context& context, const google::protobuf::DescriptorPool& types);  // QDR110
 
 }  // namespace quadrille::checker

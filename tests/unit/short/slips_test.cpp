@@ -42,6 +42,18 @@ TEST(Slips, InAChoreographyGetTheirWord) {
                 {R"("order_id")", R"("orderId")", R"(write "order_id")"}});
 }
 
+TEST(Slips, OfACommandBesideItsOwnPivotGetTheirWord) {
+  auto contract = content(root() / "services/patterns/booking.proto");
+  contract.insert(contract.find("  rpc Expire("), R"(rpc Decline(DeclinePayment) returns (PaymentExpired) {
+    option (quadrille.v1.step) = { continues: "PageOpened", settles: "Expire" };
+  })");
+  const std::string settles = R"(settles: ["Expire", "Decline"], passes_on)";
+  const std::string slip = R"(settles: "Expire", passes_on)";
+  contract.replace(contract.find(slip), slip.size(), settles);
+  expect_hints(contract + "message DeclinePayment { string booking_id = 1; }\n",
+               {{settles, slip, R"(add settles: "Decline" to Confirm)"}});
+}
+
 TEST(Slips, InAnOrchestrationGetTheirWord) {
   auto guide = content(root() / "framework/docs/guides/orchestration.md");
   guide.erase(0, guide.find("syntax ="));

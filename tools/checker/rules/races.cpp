@@ -99,12 +99,15 @@ void command_beside_the_pivot(const Context& context, const SagaFlow& saga, Grap
       if (graph.step(timer).timeout && graph.step(timer).service == graph.step(node).service &&
           saga.depends_on(pivot, timer) && !saga.settle_each_other(timer, node))
         hint = settles_hint(graph, node, timer) + "; otherwise ";
+    if (graph.step(node).service == graph.step(pivot).service)
+      hint = settles_hint(graph, pivot, node);
+    else
+      hint += "let the command emit a request, and add a step to " + graph.step(pivot).service +
+              " that takes it and is named in the pivot's settles";
     context.add("QDR133", Severity::error, {node, pivot},
                 "command " + graph.label(node) + " leads to " + graph.label(way.back()) + " while pivot " +
                     graph.label(pivot) + " may succeed: both may win",
-                hint + "let the command emit a request, and add a step to " + graph.step(pivot).service +
-                    " that takes it and is named in the pivot's settles",
-                std::move(witness), saga.saga().name);
+                std::move(hint), std::move(witness), saga.saga().name);
   }
 }
 
