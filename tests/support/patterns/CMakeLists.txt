@@ -27,7 +27,7 @@ quadrille_contract(patterns_contract PROTOS
   ride/ride.proto
   loan/loans.proto)
 quadrille_library(random_designs
-  SOURCES random_design.cpp random_effects.cpp random_orchestration.cpp random_participant.cpp
+  SOURCES random_course.cpp random_design.cpp random_effects.cpp random_orchestration.cpp random_participant.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tests
   DEPS quadrille::orchestrator quadrille::runtime quadrille::testing)
 target_include_directories(patterns_contract INTERFACE ${PROJECT_SOURCE_DIR}/tests)
