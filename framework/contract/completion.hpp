@@ -31,9 +31,9 @@ class Completion {
 
 /// Replaces `or_fails` by an outcome message.
 bool add_outcomes(const google::protobuf::FileDescriptor& file, google::protobuf::FileDescriptorProto* copy);
-/// Gives an orchestrator of the short form its progress events and the rpcs TimeOut and Continue.
+/// Gives an orchestrator of the short form its progress events and the rpcs TimeOut, Continue and RequestCancel.
 bool add_progress_events(const google::protobuf::FileDescriptor& file, google::protobuf::FileDescriptorProto* copy);
-/// Replaces a saga's `timeout` by a timer step and a rival of its pivot.
+/// Replaces a saga's `timeout` and `cancel` by a timer step, a command step and rivals of its pivot.
 bool add_timeouts(const google::protobuf::FileDescriptor& file, google::protobuf::FileDescriptorProto* copy);
 
 /// Why these options are still in the file.

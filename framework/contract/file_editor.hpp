@@ -35,6 +35,16 @@ class FileEditor {
     return field;
   }
 
+  /// The copy has the number and the options of the original, and is in no oneof.
+  static google::protobuf::FieldDescriptorProto& copy_field(const google::protobuf::FieldDescriptor& original,
+                                                            google::protobuf::DescriptorProto& message) {
+    auto& field = *message.add_field();
+    original.CopyTo(&field);
+    field.clear_oneof_index();
+    field.clear_proto3_optional();
+    return field;
+  }
+
   /// Adds underscores while another declaration has the name.
   google::protobuf::DescriptorProto& add_message(std::string name) {
     const auto has_name = [&](const auto& other) { return other.name() == name; };

@@ -134,6 +134,8 @@ struct Step {
   std::vector<std::string> open_events{};  ///< short names, from the option leaves_open or implied
   std::optional<std::chrono::milliseconds> resend_within{};  ///< negative: no limit
   bool is_commanded = false;  ///< it takes a command of an orchestrator
+  bool cancels = false;       ///< its command asks to cancel the saga
+  std::vector<std::string> stops{};
 
   /// The field of a trigger that names this step's aggregate.
   [[nodiscard]] const std::string& key_in(const EventType& trigger) const;
@@ -180,6 +182,7 @@ struct Orchestration {
   std::string cancelled;
   std::size_t context_limit = 0;        ///< bytes
   std::vector<OrchestratedStep> steps;  ///< in the order of the rpcs, compensations among them
+  std::string cancel{};                 ///< rpc by which a client cancels it; empty if there is none
 
   [[nodiscard]] const OrchestratedStep* find_step(std::string_view name) const;
 };

@@ -96,6 +96,7 @@ class Steps {
 
   std::vector<Step> make() {
     begins();
+    if (!saga_.cancel.empty()) cancels();
     for (const auto& step : saga_.steps) {
       if (step.kind != v1::COMPENSATION) {
         reaction(step, false, all_of(ways_.after(step)));
@@ -156,12 +157,27 @@ class Steps {
     return {group};
   }
 
+  Step& add_command(const std::string& rpc) {
+    auto& step = add(rpc, rpc);
+    step.start = Start::command;
+    const auto& input = *service_.FindMethodByName(rpc)->input_type();
+    for (int i = 0; i < input.field_count(); ++i) step.input_fields.push_back(std::string(input.field(i)->name()));
+    return step;
+  }
+
+  /// Like an operator's cancellation, it declares only its move. The compensations follow as after a timeout.
+  void cancels() {
+    auto& step = add_command(saga_.cancel);
+    step.cancels = true;
+    step.continues = {saga_.started};
+    if (const auto* key = key_field(*service_.FindMethodByName(saga_.cancel)->input_type())) step.input_key = key->name();
+    step.outcomes = one_of({saga_.moved});
+    step.outcomes.front().may_be_nothing = true;
+  }
+
   void begins() {
     if (saga_.start.empty()) return;
-    auto& step = add(saga_.start, saga_.start);
-    step.start = Start::command;
-    const auto& input = *service_.FindMethodByName(saga_.start)->input_type();
-    for (int i = 0; i < input.field_count(); ++i) step.input_fields.push_back(std::string(input.field(i)->name()));
+    auto& step = add_command(saga_.start);
     step.outcomes = all_of({saga_.started});
     for (auto& group : all_of(ways_.first())) step.outcomes.push_back(std::move(group));
   }

@@ -1,3 +1,4 @@
+#include "contract/cancel_route.hpp"
 #include "contract/completion.hpp"
 #include "contract/cpp_names.hpp"
 #include "contract/declared.hpp"
@@ -82,9 +83,19 @@ class ProgressWriter : FileEditor {
     file_.mutable_service(service_.index())->mutable_method(start_.index())->set_output_type(output);
     add_rpc(time_out_step, type_of(*v1::Timer::descriptor()), output);
     add_rpc(continue_step, moved, output);
+    if (const auto* command = cancel_command(*service_.file(), saga_)) add_cancel(*command, output);
   }
 
  private:
+  void add_cancel(const Descriptor& command, const std::string& output) {
+    add_rpc(request_cancel_step, type_of(command), output)
+        .mutable_options()
+        ->MutableExtension(v1::step)
+        ->set_cancels(true);
+    for (auto& saga : *file_.mutable_options()->MutableRepeatedExtension(v1::saga))
+      if (saga.name() == saga_.name()) saga.clear_cancel();
+  }
+
   /// A step can only take a message that is declared, so an author may declare the event without fields.
   std::string event(const std::string& ending, const google::protobuf::RepeatedPtrField<std::string>& named,
                     v1::SagaRole::Role role) {
@@ -95,6 +106,7 @@ class ProgressWriter : FileEditor {
       add_field(message, saga_.key());
       add_field(message, "move", type_of(*v1::SagaMove::descriptor()));
       add_field(message, "data", type_of(*start_.output_type()));
+      if (role == v1::SagaRole::END_UNDONE && !saga_.cancel().empty()) add_field(message, "reason");
     }
     if (named.empty() && role != v1::SagaRole::ROLE_UNSPECIFIED) {
       auto& played = *message.mutable_options()->MutableExtension(v1::event)->add_role();

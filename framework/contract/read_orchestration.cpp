@@ -118,15 +118,16 @@ class SagaReader {
                        ", which is not a command",
                    "set command_to: \"<participant>\" in the event option of " + std::string(input.name()));
     } else {
-      if (!saga_.start.empty())
+      auto& role = step_option(method).cancels() ? saga_.cancel : saga_.start;
+      if (!role.empty())
         fault(place,
-              "saga " + std::string(service_.name()) + " has two start rpcs, " + saga_.start + " and " +
+              "saga " + std::string(service_.name()) + " has two start rpcs, " + role + " and " +
                   std::string(method.name()),
-              "keep only one start rpc");
+              "keep only one start rpc; to let a client cancel, name its command in the saga option `cancel`");
       if (const auto lack = lack_of_key(input); !lack.empty())
         fault(place, std::string(method.name()) + " takes the command " + std::string(input.name()) + ", which " + lack,
               "mark the one string field that names the saga's aggregate with [(quadrille.v1.field).key = true]");
-      saga_.start = method.name();
+      role = method.name();
     }
     if (says_ != nullptr && says_ != method.output_type())
       fault(place,

@@ -47,6 +47,8 @@ struct StepReader {
     step.new_instance = option.new_instance();
     step.key = option.key();
     step.passes_on = option.passes_on();
+    step.cancels = option.cancels();
+    step.stops.assign(option.stops().begin(), option.stops().end());
     if (const auto* copied = copied_event(method)) step.copies = copied->full_name();
     step.continues.assign(option.continues().begin(), option.continues().end());
     step.location = locate(method, *method.file());

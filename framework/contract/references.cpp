@@ -28,6 +28,10 @@ std::vector<Fault> unresolved(const Participant& participant) {
   for (const auto& step : participant.steps) {
     must_exist(step, step.compensated_by, "compensated_by");
     for (const auto& settled : step.settles) must_exist(step, settled, "settles");
+    for (const auto& stopped : step.stops) must_exist(step, stopped, "stops");
+    if (step.cancels && (step.start != Start::command || step.continues.size() != 1))
+      fault(step.location, "step " + step.name + " has `cancels`, which needs a command and one event in continues",
+            "name the event that starts the saga in continues, or use the saga option `cancel`");
     if (step.timeout) must_exist(step, step.timeout->armed_by, "timeout.armed_by");
     if (step.timeout && (step.timeout->armed_by.empty() || step.timeout->after.count() <= 0))
       fault(step.location, "step " + step.name + " has a timeout without armed_by or without a delay",

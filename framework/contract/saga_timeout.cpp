@@ -1,11 +1,10 @@
+// The declarations that the saga options `timeout` and `cancel` stand for in a choreography.
+#include "contract/cancel_route.hpp"
 #include "contract/completion.hpp"
 #include "contract/cpp_names.hpp"
 #include "contract/declared.hpp"
-#include "contract/durations.hpp"
 #include "contract/file_editor.hpp"
-#include "contract/identity.hpp"
 #include "contract/read_step.hpp"
-#include "contract/short_form.hpp"
 
 #include <set>
 
@@ -14,234 +13,182 @@ namespace {
 
 using google::protobuf::FileDescriptor;
 
-/// The steps that an event leads to before the saga ends, or before `last` has run.
-std::set<const Step*> steps_after(const Model& model, const std::string& saga, const std::string& first,
-                                  const Step* last = nullptr) {
-  std::set<std::string> events{first};
-  std::set<const Step*> steps;
-  for (auto known = steps.size() + 1; known != steps.size();) {
-    known = steps.size();
-    for (const auto& participant : model.participants)
-      for (const auto& step : participant.steps) {
-        const auto* arming = step.timeout ? participant.find_step(step.timeout->armed_by) : nullptr;
-        auto causes = arming != nullptr ? arming->emits() : step.triggers;
-        causes.insert(causes.end(), step.continues.begin(), step.continues.end());
-        if (std::ranges::find_first_of(causes, events) == causes.end() ||
-            (!step.sagas.empty() && std::ranges::count(step.sagas, saga) == 0))
-          continue;
-        steps.insert(&step);
-        for (const auto& name : step.emits())
-          if (&step != last && !model.events.at(name).is_end()) events.insert(name);
-      }
-  }
-  return steps;
-}
+class CancelWriter {
+  using Rpc = google::protobuf::MethodDescriptorProto;
 
-/// What the timeout of one saga stands for.
-class SagaTimeout {
  public:
-  SagaTimeout(const FileDescriptor& file, const Model& model, int index)
-      : file_(file), model_(model), index_(index), saga_(file.options().GetExtension(v1::saga, index)) {
-    fault_ = find_steps();
-    if (!fault_) fault_ = find_refusal();
-    if (!fault_) fault_ = check_aggregates();
-    if (!fault_) fault_ = check_subject();
-  }
-  [[nodiscard]] const std::optional<Fault>& fault() const { return fault_; }
+  CancelWriter(const FileDescriptor& file, const Model& model, int index, const CancelRoute& route,
+               google::protobuf::FileDescriptorProto& copy)
+      : file_(file),
+        model_(model),
+        index_(index),
+        saga_(file.options().GetExtension(v1::saga, index)),
+        route_(route),
+        copy_(copy),
+        at_start_(rpc_of(*route.starter), copy),
+        at_pivot_(rpc_of(*route.pivot), copy) {}
 
-  void write(google::protobuf::FileDescriptorProto& copy) const {
-    FileEditor at_start(rpc_of(*starter_), copy);
-    FileEditor at_pivot(rpc_of(*pivot_), copy);
-    const auto refusal = FileEditor::type_of(message(refusal_->name));
-    const bool is_direct = starter_->service == pivot_->service && start_->key_field == refusal_->key_field;
-    auto& timer = at_start.add_rpc(free_name(copy, *starter_, "Expire"), FileEditor::type_of(*v1::Timer::descriptor()),
-                                   is_direct ? refusal : add_expiry(at_start));
-    auto& timeout = *option_of(timer).mutable_timeout();
-    timeout.set_armed_by(starter_->name);
-    *timeout.mutable_after() = saga_.timeout();
-    auto& rival =
-        is_direct ? timer : at_pivot.add_rpc(free_name(copy, *pivot_, "Abandon"), timer.output_type(), refusal);
-    if (start_->key_field != refusal_->key_field) option_of(rival).set_key(refusal_->key_field);
-    if (has_reason(*refusal_)) option_of(rival).set_reason("timed out");
-    option_of(at_pivot.rpc()).add_settles(rival.name());
-    for (const auto& name : pivot_->emits())
-      if (const auto& event = model_.events.at(name);
-          (event.failure ? !cancels(event) : only_repeats(event)) && !pivot_->leaves_open(event))
-        option_of(at_pivot.rpc()).add_leaves_open(event.short_name);
-    for (const auto* step : steps_after(model_, saga_.name(), refusal_->name))
-      if (step->kind == v1::COMPENSATION) option_of(FileEditor(rpc_of(*step), copy).rpc()).set_null_safe(true);
-    copy.mutable_options()->MutableExtension(v1::saga, index_)->clear_timeout();
+  void write() {
+    auto* expiry = saga_.has_timeout() ? &add_timeout() : nullptr;
+    if (!saga_.cancel().empty()) add_cancel(expiry);
+    for (const auto& name : route_.pivot->emits())
+      if (const auto& event = model_.events.at(name); !decides(event) && !route_.pivot->leaves_open(event))
+        option_of(at_pivot_.rpc()).add_leaves_open(event.short_name);
+    for (const auto* step : route_.steps_after(route_.refusal->name))
+      if (step->kind == v1::COMPENSATION) option_of(*step).set_null_safe(true);
+    auto& saga = *copy_.mutable_options()->MutableExtension(v1::saga, index_);
+    saga.clear_timeout();
+    saga.clear_cancel();
   }
 
  private:
-  [[nodiscard]] Fault refuse(const std::string& what, const std::string& repair) const {
-    return {locate_option(file_, v1::saga.number(), index_), "saga " + saga_.name() + " has a timeout, but " + what,
-            repair};
-  }
-  [[nodiscard]] bool plays(const std::string& event, v1::SagaRole::Role role) const {
-    return std::ranges::any_of(model_.events.at(event).roles,
-                               [&](const auto& one) { return one.saga() == saga_.name() && one.role() == role; });
-  }
   [[nodiscard]] const google::protobuf::Descriptor& message(const std::string& name) const {
     return *file_.pool()->FindMessageTypeByName(name);
   }
   [[nodiscard]] const google::protobuf::MethodDescriptor& rpc_of(const Step& step) const {
     return *file_.pool()->FindServiceByName(step.service)->FindMethodByName(step.rpc);
   }
-  static v1::Step& option_of(google::protobuf::MethodDescriptorProto& rpc) {
-    return *rpc.mutable_options()->MutableExtension(v1::step);
-  }
-  static bool has_reason(const EventType& event) {
-    const auto* field = event.find_field("reason");
-    return field != nullptr && field->type == "string";
+  static v1::Step& option_of(Rpc& rpc) { return *rpc.mutable_options()->MutableExtension(v1::step); }
+  v1::Step& option_of(const Step& step) { return option_of(FileEditor(rpc_of(step), copy_).rpc()); }
+  [[nodiscard]] std::string refusal_type() const { return FileEditor::type_of(message(route_.refusal->name)); }
+
+  /// Whether an event of the pivot wins against its rivals.
+  [[nodiscard]] bool decides(const EventType& event) const {
+    return !route_.pivot->leaves_open(event) && (event.failure ? route_.cancels(event) : !route_.only_repeats(event));
   }
 
-  std::optional<Fault> find_steps() {
-    const std::string by_hand = "declare a timer step, and a step that the pivot names in settles";
-    if (!is_short_form(file_)) return refuse("no key", "give it a key to use the short form, or " + by_hand);
-    if (to_milliseconds(saga_.timeout()).count() <= 0) return refuse("no time", "write timeout: { seconds: 900 }");
-    int starts = 0;
-    std::set<std::string> cancelling;
-    for (const auto& participant : model_.participants)
-      for (const auto& step : participant.steps)
-        for (const auto& name : step.emits()) {
-          if (plays(name, v1::SagaRole::END_UNDONE)) cancelling.insert(participant.name);
-          if (!plays(name, v1::SagaRole::START)) continue;
-          if (participant.orchestration) return refuse("it is orchestrated", "set a timeout on each of its steps");
-          starts += participant.external || name != step.emits().front() ? 2 : 1;
-          starter_ = &step;
-          start_ = &model_.events.at(name);
-        }
-    if (starts != 1)
-      return refuse("it does not start with the first event of exactly one step",
-                    "name that event in started_by, or " + by_hand);
-    for (const auto& name : starter_->emits())
-      if (const auto& event = model_.events.at(name); event.failure && !event.is_end())
-        return refuse("its first step can fail with " + event.short_name, "name that event in cancelled_by");
-    if (cancelling.size() > 1)
-      return refuse(
-          "both " + *cancelling.begin() + " and " + *cancelling.rbegin() + " can cancel it, so it could end twice",
-          "let one participant emit all events of cancelled_by");
-    std::set<const Step*> pivots;
-    for (const auto& name : starter_->emits()) pivots.merge(steps_after(model_, saga_.name(), name));
-    std::erase_if(pivots, [](const Step* step) { return step->kind != v1::PIVOT; });
-    const auto is_external = [&](const Step* step) { return model_.find_participant(step->participant)->external; };
-    if (!std::ranges::all_of(pivots, is_external)) std::erase_if(pivots, is_external);
-    if (pivots.size() != 1)
-      return refuse(
-          "its start leads to " + std::to_string(pivots.size()) + " pivots in this file",
-          "give kind: PIVOT to the one step that cannot be undone, and declare its service in this file, or " +
-              by_hand);
-    pivot_ = *pivots.begin();
-    return std::nullopt;
+  /// Returns the rival of the pivot, as add_rival() does.
+  Rpc& add_timeout() {
+    auto& timer =
+        at_start_.add_rpc(free_name(*route_.starter, "Expire"), FileEditor::type_of(*v1::Timer::descriptor()),
+                          route_.is_direct() ? refusal_type() : at_start_.own_type(add_request("Expired").name()));
+    auto& timeout = *option_of(timer).mutable_timeout();
+    timeout.set_armed_by(route_.starter->name);
+    *timeout.mutable_after() = saga_.timeout();
+    auto& rival = add_rival(timer, "Abandon");
+    if (CancelRoute::has_reason(*route_.refusal)) option_of(rival).set_reason("timed out");
+    return rival;
   }
 
-  /// The failure leads to the saga's cancellation, and not back to the pivot.
-  [[nodiscard]] bool cancels(const EventType& failure) const {
-    const auto ends = [this](const std::string& event) { return plays(event, v1::SagaRole::END_UNDONE); };
-    const auto steps = steps_after(model_, saga_.name(), failure.name);
-    return ends(failure.name) ||
-           (!steps.contains(pivot_) && !pivot_->leaves_open(failure) &&
-            std::ranges::any_of(steps, [&](const Step* step) { return std::ranges::any_of(step->emits(), ends); }));
-  }
-
-  /// The event leads back to the pivot, and only the pivot can then complete the saga.
-  [[nodiscard]] bool only_repeats(const EventType& event) const {
-    const auto completes = [this](const std::string& name) { return plays(name, v1::SagaRole::END_DONE); };
-    auto steps = steps_after(model_, saga_.name(), event.name, pivot_);
-    return !event.is_end() && steps.erase(pivot_) > 0 &&
-           std::ranges::none_of(steps, [&](const Step* step) { return std::ranges::any_of(step->emits(), completes); });
-  }
-
-  /// The timeout races the pivot, and lets a compensation overtake its step. Only one aggregate can order each pair.
-  [[nodiscard]] std::optional<Fault> check_aggregates() const {
-    for (const auto& trigger : pivot_->triggers)
-      if (const auto key = pivot_->key_in(model_.events.at(trigger)); key != refusal_->key_field)
-        return refuse(pivot_->name + " names its aggregate by " + key + " and " + refusal_->short_name + " by " +
-                          refusal_->key_field + ", so both the pivot and the timeout could win",
-                      "name the key field of " + refusal_->short_name + " " + key);
-    for (const auto* undo : steps_after(model_, saga_.name(), refusal_->name))
-      for (const auto& step : model_.find_participant(undo->participant)->steps)
-        if (step.compensated_by == undo->name && &step != starter_ && !have_same_key(model_, step, *undo))
-          return refuse(undo->name + " names its aggregate by another field than " + step.name +
-                            ", which it undoes, so it could miss that step",
-                        "give both steps the same option `key`, and add that field to their triggers");
-    return std::nullopt;
-  }
-
-  /// The last failure of the pivot that cancels, and whose fields the START event can fill.
-  std::optional<Fault> find_refusal() {
-    std::string what = "its pivot " + pivot_->name + " has no failure that cancels it";
-    std::string repair;
-    for (const auto& name : pivot_->emits()) {
-      const auto& event = model_.events.at(name);
-      if (!event.failure || !cancels(event)) continue;
-      const auto lacking = std::ranges::find_if(event.fields, [&](const Field& field) {
-        const auto* source = start_->find_field(field.name);
-        return (source == nullptr || source->type != field.type) && (field.name != "reason" || !has_reason(event));
-      });
-      if (lacking == event.fields.end()) {
-        refusal_ = &event;
-        continue;
-      }
-      what = start_->short_name + " cannot fill the field " + lacking->name + " of " + event.short_name +
-             ", which the timeout emits";
-      repair = "add the field to " + start_->short_name + ", remove it from " + event.short_name + ", or ";
+  /// `expiry` is the rival that the timeout has added, if any.
+  void add_cancel(Rpc* expiry) {
+    const auto& command = *cancel_command(file_, saga_);
+    auto& request = at_start_.add_rpc(free_name(*route_.starter, request_cancel_step), FileEditor::type_of(command),
+                                      route_.is_direct() ? refusal_type() : add_cancel_request(command));
+    auto& option = option_of(request);
+    option.set_cancels(true);
+    option.add_continues(route_.start->short_name);
+    if (CancelRoute::has_reason(*route_.refusal)) option.set_reason(default_cancel_reason);
+    auto& rival = add_rival(request, "AcceptCancel");
+    if (expiry != nullptr) {
+      option_of(rival).add_settles(expiry->name());
+      add_stops(option_of(*expiry), route_.pivot->service);
     }
-    if (refusal_ != nullptr) return std::nullopt;
-    return refuse(what, repair + "name a failure for the timeout in the or_fails of " + pivot_->name +
-                            ", and let it trigger the compensations");
+    add_stops(option_of(rival), route_.pivot->service);
+    const auto cancels = [this](const std::string& name) { return route_.cancels(model_.events.at(name)); };
+    for (const auto* step : route_.steps_after(route_.refusal->name))
+      if (step->kind == v1::COMPENSATION && step->open_events.empty() && std::ranges::all_of(step->emits(), cancels))
+        add_stops(option_of(*step), step->service);
+    if (route_.is_direct()) return;
+    add_stops(option, route_.starter->service);
+    option.add_leaves_open(request.output_type().substr(request.output_type().rfind('.') + 1));
+    add_closers(request);
   }
 
-  /// An external service that reads a copy of the pivot's trigger gets the timer's event beside it.
-  [[nodiscard]] std::string expiry_subject() const {
-    const auto& owner = *model_.find_participant(pivot_->participant);
-    for (const auto& name : pivot_->triggers)
-      if (const auto& trigger = model_.events.at(name);
-          owner.external && !trigger.publish_to.empty() && std::ranges::count(owner.hears, trigger.context) == 0)
-        return trigger.publish_to + (trigger.publish_to.find("{Event}") == std::string::npos ? ".{Event}" : "");
-    return {};
+  /// The step of the pivot's participant that emits the refusal for `request`, which may be that step itself.
+  Rpc& add_rival(Rpc& request, const std::string& name) {
+    auto& rival = route_.is_direct()
+                      ? request
+                      : at_pivot_.add_rpc(free_name(*route_.pivot, name), request.output_type(), refusal_type());
+    if (route_.start->key_field != route_.refusal->key_field) option_of(rival).set_key(route_.refusal->key_field);
+    option_of(at_pivot_.rpc()).add_settles(rival.name());
+    return rival;
   }
 
-  [[nodiscard]] std::optional<Fault> check_subject() const {
-    const auto subject = expiry_subject();
-    if (subject.empty() && !refusal_->subject.empty())
-      return refuse(
-          "no subject leads to the external service " + pivot_->participant,
-          "let an event with publish_to trigger " + pivot_->name + ", and declare the consumer that reads it");
-    for (const auto& trigger : pivot_->triggers)
-      for (const auto& field : model_.events.at(trigger).fields)
-        if (subject.find("{" + field.name + "}") != std::string::npos && start_->find_field(field.name) == nullptr)
-          return refuse(start_->short_name + " cannot fill the subject " + subject + ", on which " +
-                            pivot_->participant + " gets the timeout",
-                        "add the field " + field.name + " to " + start_->short_name);
-    return std::nullopt;
+  google::protobuf::DescriptorProto& add_event(const std::string& ending) {
+    return at_start_.add_message(camel_case(route_.starter->participant) + (index_ == 0 ? "" : route_.starter->name) +
+                                 ending);
   }
 
-  /// The timer's event carries what the refusal needs from the START event, under the same field numbers.
-  [[nodiscard]] std::string add_expiry(FileEditor& editor) const {
-    const bool is_first_saga = index_ == 0;
-    auto& expiry =
-        editor.add_message(camel_case(starter_->participant) + (is_first_saga ? "" : starter_->name) + "Expired");
-    const auto subject = expiry_subject();
-    if (!subject.empty()) expiry.mutable_options()->MutableExtension(v1::event)->set_publish_to(subject);
-    const auto& start = message(start_->name);
+  /// The event carries what the refusal needs from the START event, under the same field numbers.
+  google::protobuf::DescriptorProto& add_request(const std::string& ending) {
+    auto& event = add_event(ending);
+    const auto subject = route_.expiry_subject();
+    if (!subject.empty()) event.mutable_options()->MutableExtension(v1::event)->set_publish_to(subject);
+    const auto& start = message(route_.start->name);
+    const auto& refusal = *route_.refusal;
     for (int i = 0; i < start.field_count(); ++i) {
       const std::string name(start.field(i)->name());
-      if (name != start_->key_field && subject.find("{" + name + "}") == std::string::npos &&
-          (refusal_->find_field(name) == nullptr || (name == "reason" && has_reason(*refusal_))))
-        continue;
-      auto& field = *expiry.add_field();
-      start.field(i)->CopyTo(&field);
-      field.clear_oneof_index();
-      field.clear_proto3_optional();
+      if (name == route_.start->key_field || subject.find("{" + name + "}") != std::string::npos ||
+          (refusal.find_field(name) != nullptr && (name != "reason" || !CancelRoute::has_reason(refusal))))
+        FileEditor::copy_field(*start.field(i), event);
     }
-    return editor.own_type(expiry.name());
+    return event;
   }
 
-  [[nodiscard]] std::string free_name(const google::protobuf::FileDescriptorProto& copy, const Step& beside,
-                                      std::string name) const {
-    const auto& rpcs = copy.service(rpc_of(beside).service()->index()).method();
+  std::string add_cancel_request(const google::protobuf::Descriptor& command) {
+    constexpr int reason_number = 2047;  // stored, so it must not change when the START event gains fields
+    auto& event = add_request("CancelRequested");
+    if (CancelRoute::has_reason(*route_.refusal)) {
+      const auto* written = command.FindFieldByName("reason");
+      (written != nullptr ? FileEditor::copy_field(*written, event) : FileEditor::add_field(event, "reason"))
+          .set_number(reason_number);
+    }
+    return at_start_.own_type(event.name());
+  }
+
+  /// Lets the first participant record that the pivot has passed, unless it completes the saga at once.
+  void add_closers(const Rpc& request) {
+    const auto completes = [this](const std::string& name) { return route_.plays(name, v1::SagaRole::END_DONE); };
+    const auto& key = route_.start->key_field;
+    std::string closed;
+    for (const auto& name : route_.pivot->emits()) {
+      const auto& event = model_.events.at(name);
+      const auto ends_after_it = [&](const Step& step) {
+        return step.start != Start::all_of && std::ranges::count(step.triggers, name) > 0 && !step.emits().empty() &&
+               std::ranges::all_of(step.emits(), completes);
+      };
+      if (event.failure || !decides(event) || event.find_field(key) == nullptr ||
+          std::ranges::any_of(model_.find_participant(route_.starter->participant)->steps, ends_after_it))
+        continue;
+      if (closed.empty()) {
+        auto& added = add_event("CancelClosed");
+        FileEditor::copy_field(*message(route_.start->name).FindFieldByName(key), added);
+        added.mutable_options()->MutableExtension(v1::event)->set_audience(v1::Event::PUBLIC);
+        closed = at_start_.own_type(added.name());
+      }
+      auto& option = option_of(
+          at_start_.add_rpc(free_name(*route_.starter, "CloseCancel"), FileEditor::type_of(message(name)), closed));
+      option.set_kind(v1::OBSERVER);
+      option.set_passes_on(true);
+      option.add_settles(request.name());
+      if (event.key_field != key) option.set_key(key);
+    }
+  }
+
+  /// The step only leads to the pivot. Neither the compensations nor a later round need its event.
+  [[nodiscard]] bool may_be_stopped(const Step& step) const {
+    // A command with an effect may report money that has been paid.
+    const bool may_be_skipped =
+        step.kind == v1::QUERY || (step.kind == v1::COMPENSATABLE && step.start != Start::command);
+    if (&step == route_.starter || !may_be_skipped || !step.releases.empty()) return false;
+    for (const auto& name : route_.pivot->emits())
+      if (decides(model_.events.at(name)) && route_.steps_after(name).contains(&step)) return false;
+    std::set<const Step*> later;
+    for (const auto& name : step.emits()) later.merge(route_.steps_after(name, route_.pivot));
+    const auto waits_for_it = [&](const Step* join) { return join->start == Start::all_of && later.contains(join); };
+    return later.contains(route_.pivot) && std::ranges::none_of(route_.steps_after(route_.refusal->name), waits_for_it);
+  }
+
+  void add_stops(v1::Step& option, const std::string& service) const {
+    const auto in_saga = route_.steps_after(route_.start->name);
+    for (const auto& participant : model_.participants)
+      for (const auto& step : participant.steps)
+        if (step.service == service && in_saga.contains(&step) && may_be_stopped(step)) option.add_stops(step.name);
+  }
+
+  [[nodiscard]] std::string free_name(const Step& beside, std::string name) const {
+    const auto& rpcs = copy_.service(rpc_of(beside).service()->index()).method();
     while (std::any_of(rpcs.begin(), rpcs.end(), [&](const auto& rpc) { return rpc.name() == name; }))
       name += beside.name;
     return name;
@@ -251,17 +198,17 @@ class SagaTimeout {
   const Model& model_;
   const int index_;
   const v1::Saga& saga_;
-  std::optional<Fault> fault_;
-  const Step* starter_ = nullptr;
-  const Step* pivot_ = nullptr;
-  const EventType* start_ = nullptr;
-  const EventType* refusal_ = nullptr;
+  const CancelRoute& route_;
+  google::protobuf::FileDescriptorProto& copy_;
+  FileEditor at_start_;
+  FileEditor at_pivot_;
 };
 
 std::vector<int> sagas_with_timeout(const FileDescriptor& file) {
   std::vector<int> sagas;
   for (int i = 0; i < file.options().ExtensionSize(v1::saga); ++i)
-    if (file.options().GetExtension(v1::saga, i).has_timeout()) sagas.push_back(i);
+    if (const auto& saga = file.options().GetExtension(v1::saga, i); saga.has_timeout() || !saga.cancel().empty())
+      sagas.push_back(i);
   return sagas;
 }
 
@@ -273,7 +220,8 @@ bool add_timeouts(const FileDescriptor& file, google::protobuf::FileDescriptorPr
   const auto reading = read_declarations(std::vector{&file});
   if (!reading.faults.empty()) return true;
   for (const int index : sagas)
-    if (const SagaTimeout timeout(file, reading.model, index); !timeout.fault()) timeout.write(*copy);
+    if (const CancelRoute route(file, reading.model, index); !route.fault)
+      CancelWriter(file, reading.model, index, route, *copy).write();
   return true;
 }
 
@@ -283,11 +231,10 @@ std::vector<Fault> timeout_faults(const FileDescriptor& file) {
     const auto reading = read_declarations(std::vector{&file});
     if (!reading.faults.empty()) break;  // they are the cause
     faults.push_back(
-        SagaTimeout(file, reading.model, index)
-            .fault()
-            .value_or(Fault{locate_option(file, v1::saga.number(), index),
-                            "the steps of the saga's timeout were not generated",
-                            "build the file with quadrille_contract(), or see `protoc-gen-quadrille --help`"}));
+        CancelRoute(file, reading.model, index)
+            .fault.value_or(Fault{locate_option(file, v1::saga.number(), index),
+                                  "the steps of the saga's timeout or cancel command were not generated",
+                                  "build the file with quadrille_contract(), or see `protoc-gen-quadrille --help`"}));
   }
   return faults;
 }

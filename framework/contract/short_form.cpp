@@ -98,6 +98,10 @@ const FieldDescriptor* uncopied_field(const Descriptor& source, const Descriptor
 
 const Descriptor* copied_event(const google::protobuf::MethodDescriptor& method) {
   const auto option = step_option(method);
+  if (option.passes_on() && option.cancels() && option.continues_size() == 1) {
+    const auto* start = method.output_type()->file()->FindMessageTypeByName(option.continues(0));
+    return start != nullptr && is_event(*start) ? start : nullptr;
+  }
   if (!option.passes_on() || !option.has_timeout() ||
       uncopied_field(*method.input_type(), *method.output_type(), option.reason().empty() ? "" : "reason") == nullptr)
     return nullptr;

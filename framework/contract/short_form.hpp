@@ -21,7 +21,7 @@ namespace quadrille::contract {
                                                                       const google::protobuf::Descriptor& target,
                                                                       std::string_view except = {});
 
-/// The event from which a timer step without code takes its fields; nullptr if it needs none.
+/// The event from which a timer step or a cancellation without code takes its fields; nullptr if it needs none.
 [[nodiscard]] const google::protobuf::Descriptor* copied_event(const google::protobuf::MethodDescriptor& method);
 
 /// Why a step with `passes_on` needs code after all.

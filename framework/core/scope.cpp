@@ -1,7 +1,9 @@
 #include "core/scope.hpp"
 
+#include "core/percent_encoding.hpp"
 #include "core/sha256.hpp"
 #include "core/trace_context.hpp"
+#include "core/utf8.hpp"
 #include "quadrille/error.hpp"
 
 #include <algorithm>
@@ -15,6 +17,9 @@ constexpr std::string_view scope_entry = "quadrille=";
 constexpr std::size_t scope_hash_length = 12;
 constexpr std::string_view marks_entry = "qdr-after=";
 constexpr std::size_t mark_hash_length = 6;
+constexpr std::string_view reason_entry = "qdr-reason=";
+
+std::string encoded_reason(const std::string& reason) { return percent_encode(reason, ",="); }
 
 std::string_view next_part(std::string_view& text, char separator) {
   const auto part = text.substr(0, text.find(separator));
@@ -40,6 +45,8 @@ Scope Scope::of(std::string_view trace_context) {
   for (auto entries = split_trace_context(trace_context).tracestate; !entries.empty();) {
     auto entry = next_part(entries, ',');
     if (entry.starts_with(marks_entry)) scope.read_marks(entry.substr(marks_entry.size()));
+    if (entry.starts_with(reason_entry))
+      scope.operator_reason_ = to_text(percent_decode(entry.substr(reason_entry.size())).value_or(""));
     if (!entry.starts_with(scope_entry) || !scope.empty()) continue;
     for (entry.remove_prefix(scope_entry.size()); !entry.empty();) {
       auto text = next_part(entry, ':');
@@ -60,7 +67,7 @@ Scope Scope::of(std::string_view trace_context) {
 std::string Scope::into(const std::string& trace_context) const {
   constexpr std::size_t max_value_bytes = 256;  // W3C Trace Context
   auto [parent, entries] = split_trace_context(trace_context);
-  if (empty() && marks_.empty() && entries.empty()) return trace_context;
+  if (empty() && marks_.empty() && operator_reason_.empty() && entries.empty()) return trace_context;
   std::string state;
   for (const auto& segment : segments_)
     state.append(state.empty() ? scope_entry : ":").append(segment.text()).append(segment.of_command ? ":c" : "");
@@ -72,8 +79,10 @@ std::string Scope::into(const std::string& trace_context) const {
   for (const auto& [id, count] : marks_) marks.append(":").append(id).append(".").append(std::to_string(count));
   while (marks.size() > max_marks_bytes) marks.erase(0, marks.find(':', 1));
   if (!marks.empty()) state.append(",").append(marks_entry).append(marks, 1);
+  if (!operator_reason_.empty()) state.append(",").append(reason_entry).append(encoded_reason(operator_reason_));
   while (!entries.empty())
-    if (const auto entry = next_part(entries, ','); !entry.starts_with(scope_entry) && !entry.starts_with(marks_entry))
+    if (const auto entry = next_part(entries, ',');
+        !entry.starts_with(scope_entry) && !entry.starts_with(marks_entry) && !entry.starts_with(reason_entry))
       state.append(",").append(entry);
   return join_trace_context(trace_id(trace_context).empty() ? next_traceparent("") : std::string(parent), state);
 }
@@ -136,6 +145,13 @@ std::uint32_t Scope::mark(const std::string& id) const {
 void Scope::set_mark(const std::string& id, std::uint32_t count) {
   std::erase_if(marks_, [&](const Mark& other) { return other.id == id; });
   marks_.push_back({id, count});
+}
+
+void Scope::set_operator_reason(std::string reason) {
+  constexpr std::size_t max_bytes = 240;  // W3C Trace Context allows 256 in an entry's value
+  reason.resize(std::min(reason.size(), max_bytes));
+  while (!reason.empty() && (encoded_reason(reason).size() > max_bytes || !is_text(reason))) reason.pop_back();
+  operator_reason_ = std::move(reason);
 }
 
 void Scope::read_marks(std::string_view list) {

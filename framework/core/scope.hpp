@@ -14,7 +14,8 @@ namespace quadrille {
 /// It is a segment of its own, because older instances skip what they do not know and must derive the same keys.
 ///
 /// The entry `qdr-after` lists the decisions and compensations that have led to the event, as `<step>.<count>`, newest
-/// last. Older instances pass it on like the entry of any other vendor.
+/// last. Older instances pass it on like the entry of any other vendor. The entry `qdr-reason` has the reason of an
+/// operator's cancellation, percent-encoded.
 class Scope {
  public:
   struct Item {
@@ -43,6 +44,10 @@ class Scope {
   [[nodiscard]] std::uint32_t mark(const std::string& id) const;
   [[nodiscard]] std::string newest_mark() const { return marks_.empty() ? "" : marks_.back().id; }
   void set_mark(const std::string& id, std::uint32_t count);
+
+  /// Empty unless an operator has run the timer that has led here. A long reason is cut between two characters.
+  [[nodiscard]] const std::string& operator_reason() const { return operator_reason_; }
+  void set_operator_reason(std::string reason);
 
   /// `fan_out` identifies one run of the step that fans out.
   void enter_item(const std::string& fan_out, Item its_item);
@@ -76,6 +81,7 @@ class Scope {
 
   std::vector<Segment> segments_;
   std::vector<Mark> marks_;
+  std::string operator_reason_;
 };
 
 }  // namespace quadrille

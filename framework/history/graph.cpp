@@ -86,8 +86,8 @@ void Graph::connect_transitions(const contract::Participant& orchestrator) {
   if (!orchestrator.orchestration) return;
   const auto& saga = *orchestrator.orchestration;
   for (const auto& own : orchestrator.steps) {
-    if (own.start == contract::Start::command) continue;
-    const auto* answered = saga.find_step(own.rpc);  // null for the clock and for a person
+    if (own.start == contract::Start::command && !own.cancels) continue;
+    const auto* answered = saga.find_step(own.rpc);  // null for the clock, an operator and a client
     const bool succeeded = answered != nullptr && own.name == own.rpc && answered->kind != v1::COMPENSATION;
     const bool forward = succeeded || answered == nullptr;
     const bool backward = !succeeded || !answered->group.empty();  // another step of its group may have refused

@@ -180,7 +180,8 @@ std::vector<Wait> Instances::unanswered(const Instance& instance) const {
       const auto& groups = graph.step(step).outcomes;
       const bool silent = std::ranges::any_of(groups, [](const auto& group) { return group.may_be_nothing; });
       // A cancellation may come, but no saga waits for it. Nor does a saga wait for the steps of another one.
-      if (graph.is_awaited(step) && (graph.step(step).kind == v1::COMPENSATION || instance.has_ended())) continue;
+      if (graph.is_awaited(step) && (graph.step(step).kind == v1::COMPENSATION || graph.step(step).cancels || instance.has_ended()))
+        continue;
       if (graph.event(event).roles.size() > 1 && !graph.event(event).is_end() && !leads_to_end(instance, step))
         continue;
       if (!silent && std::ranges::find(waits, step, &Wait::step) == waits.end() && !is_answered(i, step))

@@ -45,6 +45,7 @@ std::string Ruling::reason() const {
   const auto& event = because->type->short_name;
   if (forbids == Rule::first_wins) return event + " had decided first (settles)";
   if (forbids == Rule::not_after_compensation) return "its compensation had recorded " + event;
+  if (forbids == Rule::stopped) return event + " had stopped it (stops)";
   return event + (forbids == Rule::undoes_once ? " had undone its step already" : " had ended the saga");
 }
 
@@ -64,6 +65,8 @@ Rules::Rules(const contract::Model& model, const contract::Participant& particip
           plan.ends.insert(role.saga());
       }
     plan_rivals(step, plan);
+    for (const auto& name : step.stops) plans_.at(participant.find_step(name)).stopped_by.push_back(&step);
+    if (!step.stops.empty()) relevant.insert(plan.emits.begin(), plan.emits.end());
     plan.loop = contract::undo_loop(whole_file == nullptr ? model : *whole_file, step);
     relevant.insert(plan.decisions.begin(), plan.decisions.end());
     for (const auto& [decision, events] : plan.reopened_by) relevant.insert(events.begin(), events.end());
@@ -87,7 +90,7 @@ Rules::Rules(const contract::Model& model, const contract::Participant& particip
         (event->is_end() && event->has_role(v1::SagaRole::START)) ||
         std::ranges::any_of(plans_, [&](const auto& entry) { return entry.second.decisions.contains(event); });
     for (const auto* step : steps)
-      if (auto& plan = plans_.at(step); can_forbid || steps.size() > 1 || !plan.undoes.empty())
+      if (auto& plan = plans_.at(step); can_forbid || steps.size() > 1 || !plan.undoes.empty() || !step->stops.empty())
         plan.mark = Scope::mark_id(step->full_name());
   }
 }
@@ -144,7 +147,7 @@ std::optional<Fact> Rules::fact_of(const std::string& type, std::string_view tra
 bool Rules::need_facts(const contract::Step& step) const {
   const auto& plan = plans_.at(&step);
   return !plan.mark.empty() || !plan.decisions.empty() || plan.compensation != nullptr || !plan.undoes.empty() ||
-         !plan.ends.empty();
+         !plan.ends.empty() || !plan.stopped_by.empty();
 }
 
 bool Rules::is_by(const Fact& fact, const contract::Step& step) const {
@@ -169,6 +172,7 @@ Ruling Rules::judge(const contract::Step& step, const Scope& scope, std::span<co
   const auto& plan = plans_.at(&step);
   const Fact* end = nullptr;
   const Fact* undone = nullptr;
+  const Fact* stop = nullptr;
   bool has_run = false;
   std::vector<const Fact*> decided;
   for (const auto& fact : facts) {
@@ -188,6 +192,9 @@ Ruling Rules::judge(const contract::Step& step, const Scope& scope, std::span<co
     if (plan.compensation != nullptr && is_by(fact, *plan.compensation) && !is_by(fact, step) &&
         !scope.excludes(fact.scope) && !has_led_to(fact, scope))
       undone = &fact;
+    if (std::ranges::any_of(plan.stopped_by, [&](const auto* other) { return is_by(fact, *other); }) &&
+        !has_led_to(fact, scope))
+      stop = &fact;
   }
   if (!decided.empty()) return {Rule::first_wins, decided.back(), end};
   if (undone != nullptr)
@@ -196,6 +203,7 @@ Ruling Rules::judge(const contract::Step& step, const Scope& scope, std::span<co
             .end = end,
             .is_repeated = scope.has_later_round_than({}) || has_run};
   if (end != nullptr) return {Rule::ends_once, end, end};
+  if (stop != nullptr) return {Rule::stopped, stop};
   return plan.undoes.empty() ? Ruling{} : judge_compensation(step, scope, facts);
 }
 

@@ -27,7 +27,7 @@ struct Fact {
   std::string payload{};  ///< only if Rules::needs_payload()
 };
 
-enum class Rule : std::uint8_t { none, first_wins, not_after_compensation, undoes_once, ends_once };
+enum class Rule : std::uint8_t { none, first_wins, not_after_compensation, undoes_once, ends_once, stopped };
 
 /// What the rules say about one run of a step. It points into the facts.
 struct Ruling {
@@ -91,6 +91,7 @@ class Rules {
     const contract::Step* compensation = nullptr;
     std::vector<const contract::Step*> undoes;
     std::vector<const contract::Step*> distant;
+    std::vector<const contract::Step*> stopped_by;
     std::set<std::string> ends;  ///< sagas
     contract::UndoLoop loop;
   };

@@ -1,5 +1,6 @@
 #include "quadrille/orchestrator.hpp"
 
+#include "contract/cancel_route.hpp"
 #include "contract/orchestration.hpp"
 #include "core/needs_other_version.hpp"
 #include "orchestration/engine.hpp"
@@ -84,6 +85,7 @@ struct Orchestrator::Conduct {
 
   [[nodiscard]] orchestrator::Heard heard(const std::string& rpc, const google::protobuf::Message& trigger) const {
     if (rpc == saga.start) return {v1::SagaMove::STARTED, rpc};
+    if (rpc == saga.cancel) return {v1::SagaMove::PERSON, ""};
     if (rpc == contract::time_out_step) return {v1::SagaMove::TIME, rpc};
     if (rpc == contract::continue_step) {  // by the event that said what is stuck, or by the clock: cancel
       const auto* stuck = move_of(trigger);
@@ -191,6 +193,8 @@ std::unique_ptr<google::protobuf::Message> Orchestrator::handle(int step_index,
     static_cast<void>(step.already_recorded());
     return says;
   }
+  if (const auto* runner = runtime_of(step).step_runner(); runner != nullptr && heard.cause == v1::SagaMove::PERSON && heard.rpc.empty())
+    next->move.mutable_progress()->set_reason(runner->cancel_reason(trigger, contract::default_cancel_reason));
   const std::unique_ptr<google::protobuf::Message> context(saga.remembered().New());
   context->CopyFrom(saga.remembered());
   if (begins) begin_with(trigger, *context);
@@ -208,6 +212,9 @@ std::unique_ptr<google::protobuf::Message> Orchestrator::handle(int step_index,
   auto& event = field_for(*says, own.event_for(next->move));
   field_for(event, std::string(v1::SagaMove::descriptor()->full_name())).CopyFrom(next->move);
   field_for(event, own.saga.context).CopyFrom(*context);
+  detail::copy_by_name(next->move.progress(), event, [](const FieldDescriptor& source, const FieldDescriptor& target) {
+    return source.name() != "reason" || !detail::same_type(source, target);
+  });
   if (next->look_at)
     step.deadline(contract::time_out_step, std::max(std::chrono::ceil<std::chrono::milliseconds>(*next->look_at - now),
                                                     std::chrono::milliseconds(0)));

@@ -4,6 +4,7 @@ quadrille_library(manual SOURCES config/manual.cpp DEPS CLI11::CLI11)
 # The loops, over the ports alone.
 quadrille_library(runtime
   SOURCES
+    commands/cancellation.cpp
     commands/command_runner.cpp
     commands/command_request.cpp
     commands/edge_service.cpp

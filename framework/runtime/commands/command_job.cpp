@@ -8,6 +8,7 @@
 #include "core/uuid.hpp"
 #include "http/body.hpp"
 #include "runtime/calls/step_calls.hpp"
+#include "runtime/commands/cancellation.hpp"
 #include "runtime/commands/responses.hpp"
 #include "runtime/commands/submitted_calls.hpp"
 #include "runtime/engine/timer_retry.hpp"
@@ -202,6 +203,14 @@ bool CommandJob::join_saga(Transaction& transaction) {
     cause_ = wait.cause;
     cause_.request = command_suffix(request_.idempotency_key);
   }
+  if (step_.declared->cancels && wait.state != Wait::State::unknown) {
+    const auto result = cancellation_of(context_.part, *step_.declared, transaction, about.key, cause_.saga_id);
+    // An orchestrator records the same event for each move, so only its step can tell whether it is too late.
+    if (result == Cancellation::undecided && (wait.state == Wait::State::open || context_.part.orchestrates()))
+      return true;
+    refusal_ = cancel_response(result, about.key, cause_.saga_id);
+    return false;
+  }
   if (wait.state == Wait::State::open || step_.declared->wait_is_inferred) return true;
   if (wait.state == Wait::State::over) {
     context_.log.warn("late command refused: the wait ended with " + wait.ended_by,
@@ -286,6 +295,7 @@ void CommandJob::record_timer(JobRows& rows, bool admitted) {
 std::string CommandJob::shown(std::string error) const { return without_personal(error, *command_); }
 
 http::Response CommandJob::unchanged() const {
+  if (step_.declared->cancels) return cancel_response(Cancellation::too_late, about.key, cause_.saga_id);
   if (request_.webhook) return {200, http::json_object({{"key", about.key}}), "application/json", {}};
   return http::problem(
       409, "Already exists",

@@ -5,6 +5,7 @@
 #include "core/strict_json.hpp"
 #include "http/body.hpp"
 #include "quadrille/error.hpp"
+#include "runtime/commands/cancellation.hpp"
 #include "runtime/commands/command_request.hpp"
 #include "runtime/commands/event_fields.hpp"
 #include "runtime/commands/idempotency_policy.hpp"
@@ -115,6 +116,12 @@ Response EdgeService::command(const Edge::CommandRoute& route, const Request& re
   parsed.patience -= std::chrono::ceil<std::chrono::milliseconds>(std::chrono::steady_clock::now() - request.arrived);
   parsed.is_abandoned = request.is_abandoned;
   auto response = commands_.run(part_.step(route.step), *command, parsed);
+  if (const auto& step = *part_.step(route.step).declared; step.cancels && !route.webhook && response.status < 300) {
+    const auto wanted = preferred_wait(request.header("prefer"));
+    const auto place = waiting_places_.take({});
+    return await_cancellation(part_, step, store_, response, wanted.count() > 0 ? wanted : std::chrono::seconds(10),
+                              [&] { return !place || stopping_; });
+  }
   if (response.status == 201) complete(response, route, request);
   return response;
 }

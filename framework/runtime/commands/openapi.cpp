@@ -61,6 +61,15 @@ class OpenApiWriter {
       add_problem(operation, "410", "The saga no longer waits for this command.");
     }
     operation["responses"]["200"]["description"] = "The step ran and recorded no event.";
+    if (const auto* step = contract.FindMethodByName(route.step);
+        step != nullptr && step->options().GetExtension(v1::step).cancels() && !route.webhook) {
+      auto& responses = operation["responses"];
+      responses["200"] = {{"description", "The saga is cancelled."}, {"content", responses["201"]["content"]}};
+      responses["202"]["description"] = "The result is not known yet. Send the request again.";
+      responses.erase("201");
+      add_problem(operation, "404", "No saga has this key.");
+      add_problem(operation, "410", "It is too late to cancel.");
+    }
     if (route.webhook) {
       operation["parameters"].erase(0);
       operation["requestBody"]["content"]["application/json"]["schema"] = {{"type", "object"}};

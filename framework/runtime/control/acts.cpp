@@ -28,6 +28,11 @@ void check_text(const std::string& what, const std::string& text) {
                 "an operator action needs " + what + ": text of at most " + std::to_string(longest_text) + " bytes");
 }
 
+Scope cancelled_by(const Hand& hand, Scope scope) {
+  scope.set_operator_reason("cancelled by an operator: " + hand.why);
+  return scope;
+}
+
 /// Sets `queue` to where the message is.
 std::optional<WaitingMessage> find_pending(PendingMessages& pending, const std::string& participant,
                                            const std::string& message_id, std::string& queue) {
@@ -104,7 +109,7 @@ bool Acts::fire_timer(const std::string& saga_id, const std::string& step, const
   const auto transaction = store_.begin();
   // A timer that was due may have made an outside call, whose key depends on the round.
   std::set<std::string> untried;
-  if (!leave_loops.empty())
+  if (act == "cancel")
     for (const auto& timer : transaction->deadlines().armed(saga_id, most_armed))
       if (timer.attempts == 0 && timer.due_at > clock_.now()) untried.insert(timer.id);
   // What is tried again has failed: another timer of the same step runs for what the saga waits for by now.
@@ -114,7 +119,7 @@ bool Acts::fire_timer(const std::string& saga_id, const std::string& step, const
   for (auto timer : armed) {
     if (act == "retry") renew_refused_calls(*transaction, timer);
     if (!untried.contains(timer.id)) continue;
-    timer.traceparent = in_last_rounds(Scope::of(timer.traceparent), leave_loops).into(timer.traceparent);
+    timer.traceparent = cancelled_by(hand_, in_last_rounds(Scope::of(timer.traceparent), leave_loops)).into(timer.traceparent);
     timer.due_at = clock_.now();
     transaction->deadlines().remove(timer.id);
     transaction->deadlines().arm(std::span(&timer, 1));
@@ -134,6 +139,7 @@ bool Acts::give_up(const std::string& saga_id, const std::string& step) {
   asked.step = contract::continue_step;
   asked.due_at = clock_.now();
   asked.attempts = 0;
+  asked.traceparent = cancelled_by(hand_, Scope::of(asked.traceparent)).into(asked.traceparent);
   transaction->deadlines().arm(std::span(&asked, 1));
   finish(*transaction, *timer, "cancel");
   return true;

@@ -1,8 +1,10 @@
 #include "runtime/steps/step_runner.hpp"
 
 #include "contract/declared.hpp"
+#include "contract/key_field.hpp"
 #include "contract/orchestration.hpp"
 #include "core/trace_context.hpp"
+#include "core/utf8.hpp"
 
 #include <algorithm>
 #include <array>
@@ -80,14 +82,24 @@ MessagePtr StepRunner::pass_on(const detail::StepEntry& entry, const Message& tr
       admission_.verdict() == StepAdmission::Verdict::nothing_to_undo && run_.part.event_type(declared.output).shared)
     return nothing_undone(declared, entry, trigger);
   MessagePtr event(entry.outcome->New());
-  detail::copy_with_member(trigger, *event);
+  if (!declared.cancels) detail::copy_with_member(trigger, *event);  // a client gives only the reason
   if (!declared.copies.empty())
     for (const auto& bytes : admission_.events())
       detail::copy_with_member(*run_.part.parse(declared.copies, bytes), *event);
   if (!entry.reason.empty())
     event->GetReflection()->SetString(event.get(), event->GetDescriptor()->FindFieldByName("reason"),
-                                      std::string(entry.reason));
+                                      cancel_reason(trigger, entry.reason));
   return event;
+}
+
+std::string StepRunner::cancel_reason(const Message& trigger, std::string_view usual) const {
+  auto reason = Scope::of(run_.cause.traceparent).operator_reason();
+  if (const auto* field = trigger.GetDescriptor()->FindFieldByName("reason");
+      run_.step.cancels && field != nullptr && contract::can_be_key(*field))
+    reason = to_text(string_field(trigger, "reason"));
+  if (constexpr std::size_t max_bytes = 1000; reason.size() > max_bytes)
+    throw Error(Disposition::park, "the reason has more than " + std::to_string(max_bytes) + " bytes; shorten it");
+  return reason.empty() ? std::string(usual) : reason;
 }
 
 MessagePtr StepRunner::undo_each(const detail::StepEntry& entry, const Message& trigger,

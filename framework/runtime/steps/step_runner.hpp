@@ -43,6 +43,7 @@ class StepRunner final : public detail::Runner {
   void before_call() override;
   [[nodiscard]] bool runs_command() const override { return run_.step.start == contract::Start::command; }
   void note_no_reversal() override { calls_.unreversed() = {}; }
+  [[nodiscard]] std::string cancel_reason(const Message& trigger, std::string_view usual) const override;
   void log(detail::LogLevel level, std::string_view text) const override;
   void after_sql(std::string_view statement, std::span<const SqlRow> rows) {
     if (older_) older_->after_sql(statement, rows);

@@ -31,6 +31,14 @@ std::set<std::string> newer_timers_ended(const Part& part, const PlannedStep& st
   return timers;
 }
 
+/// A timer that is armed after an operator's cancellation still runs by the clock.
+std::string trace_of_timer(const Cause& cause) {
+  auto scope = Scope::of(cause.traceparent);
+  if (scope.operator_reason().empty()) return next_traceparent(cause.traceparent);
+  scope.set_operator_reason("");
+  return next_traceparent(scope.into(cause.traceparent));
+}
+
 }  // namespace
 
 void TimerPlan::add(const TimerPlan& later) {
@@ -76,7 +84,7 @@ TimerPlan plan_timers(const Part& part, const PlannedStep& step, const Cause& ca
          .saga_id = cause.saga_id,
          .causation_id = recorded.back().id,
          .hops = step.arms_what_it_chooses ? hops_before_commands(part, cause, recorded) : cause.hops + 1,
-         .traceparent = next_traceparent(cause.traceparent),
+         .traceparent = trace_of_timer(cause),
          .due_at = now + detail::bounded_delay(chosen == requests.delays.end() ? timer.after : chosen->second)});
   }
   const auto item = Scope::of(cause.traceparent).item_text();

@@ -80,7 +80,8 @@ Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transacti
     }
   });
   // After each repetition of a command, the steps that follow get idempotency keys of their own.
-  if (const auto count = runs[wait.cause.saga_id].size(); count > 0 && declared.start == contract::Start::command) {
+  if (const auto count = runs[wait.cause.saga_id].size();
+      count > 0 && declared.start == contract::Start::command && !declared.cancels) {
     wait.cause.hops = 0;
     auto scope = Scope::of(wait.cause.traceparent);
     scope.set_repetitions(declared.full_name(), static_cast<std::uint32_t>(count));

@@ -91,6 +91,9 @@ class Runner {
   virtual void before_call() = 0;
   [[nodiscard]] virtual bool runs_command() const = 0;
   virtual void note_no_reversal() = 0;
+  /// The reason that the step's cancel command or an operator has given, or else `usual`.
+  [[nodiscard]] virtual std::string cancel_reason(const google::protobuf::Message& trigger,
+                                                  std::string_view usual) const = 0;
   virtual void log(LogLevel level, std::string_view text) const = 0;
   [[nodiscard]] virtual compat::OlderFunctions& older() = 0;
 };
