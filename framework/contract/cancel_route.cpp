@@ -100,7 +100,7 @@ std::optional<Fault> CancelRoute::find_steps() {
         "let one participant emit all events of cancelled_by");
   std::set<const Step*> pivots;
   for (const auto& name : starter->emits()) pivots.merge(steps_after(name));
-  std::erase_if(pivots, [](const Step* step) { return step->kind != v1::PIVOT; });
+  std::erase_if(pivots, [](const Step* step) { return step->kind != v1::PIVOT || !step->finishes.empty(); });
   const auto is_external = [&](const Step* step) { return model_.find_participant(step->participant)->external; };
   if (!std::ranges::all_of(pivots, is_external)) std::erase_if(pivots, is_external);
   if (pivots.size() != 1)

@@ -60,7 +60,7 @@ bool keep_written_json_names(const FileDescriptor& file, google::protobuf::FileD
 }  // namespace
 
 Completion::Completion(std::vector<const FileDescriptor*> files) : files_(std::move(files)) {
-  for (const auto pass : {add_outcomes, add_progress_events, add_timeouts}) {
+  for (const auto pass : {add_waits, add_outcomes, add_progress_events, add_timeouts}) {
     std::set<const FileDescriptor*> seen;
     if (std::ranges::none_of(files_, [&](const auto* file) { return needs_pass(pass, *file, seen); })) continue;
     auto& pool = pools_.emplace_back();

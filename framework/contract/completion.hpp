@@ -29,7 +29,9 @@ class Completion {
 
 // The passes of a Completion. Each returns whether the file needs it, and edits `copy` unless that is null.
 
-/// Replaces `or_fails` by an outcome message.
+/// Adds the steps and events that `or_waits` stands for.
+bool add_waits(const google::protobuf::FileDescriptor& file, google::protobuf::FileDescriptorProto* copy);
+/// Replaces `or_fails` and `or_waits` by an outcome message.
 bool add_outcomes(const google::protobuf::FileDescriptor& file, google::protobuf::FileDescriptorProto* copy);
 /// Gives an orchestrator of the short form its progress events and the rpcs TimeOut, Continue and RequestCancel.
 bool add_progress_events(const google::protobuf::FileDescriptor& file, google::protobuf::FileDescriptorProto* copy);
@@ -37,6 +39,7 @@ bool add_progress_events(const google::protobuf::FileDescriptor& file, google::p
 bool add_timeouts(const google::protobuf::FileDescriptor& file, google::protobuf::FileDescriptorProto* copy);
 
 /// Why these options are still in the file.
+[[nodiscard]] std::optional<Fault> wait_fault(const google::protobuf::MethodDescriptor& rpc);
 [[nodiscard]] std::vector<Fault> outcome_faults(const google::protobuf::FileDescriptor& file);
 [[nodiscard]] std::vector<Fault> timeout_faults(const google::protobuf::FileDescriptor& file);
 

@@ -136,6 +136,10 @@ struct Step {
   bool is_commanded = false;  ///< it takes a command of an orchestrator
   bool cancels = false;       ///< its command asks to cancel the saga
   std::vector<std::string> stops{};
+  std::string pending{};      ///< the event that it emits if its result comes later
+  std::string finishes{};     ///< the step whose result its command brings
+  std::string late{};         ///< of such a step: the event for a success that the saga has gone on without
+  std::string undone_by{};    ///< of such a step: the step that takes that event
 
   /// The field of a trigger that names this step's aggregate.
   [[nodiscard]] const std::string& key_in(const EventType& trigger) const;
@@ -143,6 +147,8 @@ struct Step {
   [[nodiscard]] std::string fan_out() const;
   [[nodiscard]] std::string loop_exit() const;
   [[nodiscard]] bool leaves_open(const EventType& event) const;
+  /// False for its `pending` and `late` events, which the saga neither builds on nor compensates.
+  [[nodiscard]] bool is_result(std::string_view event) const { return event != pending && event != late; }
   /// One of the two names the other in `settles`.
   [[nodiscard]] bool is_rival_of(const Step& other) const;
 

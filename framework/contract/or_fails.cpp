@@ -13,20 +13,30 @@ namespace {
 using google::protobuf::Descriptor;
 using google::protobuf::MethodDescriptor;
 
+/// The alternative of the rpc that is neither its success nor a failure: its pending or its late event.
+std::string further_event(const MethodDescriptor& rpc) {
+  const auto& option = rpc.options().GetExtension(v1::step);
+  if (option.has_or_waits()) return option.or_waits().event();
+  return option.has_finishes() && is_event(*rpc.output_type()) ? option.finishes().late() : "";
+}
+
 std::vector<const MethodDescriptor*> rpcs_with_or_fails(const google::protobuf::FileDescriptor& file) {
   std::vector<const MethodDescriptor*> rpcs;
   for (int s = 0; s < file.service_count(); ++s)
-    for (int m = 0; m < file.service(s)->method_count(); ++m)
-      if (const auto* rpc = file.service(s)->method(m); rpc->options().GetExtension(v1::step).or_fails_size() > 0)
-        rpcs.push_back(rpc);
+    for (int m = 0; m < file.service(s)->method_count(); ++m) {
+      const auto* rpc = file.service(s)->method(m);
+      const auto& option = rpc->options().GetExtension(v1::step);
+      if (option.or_fails_size() > 0 || option.has_or_waits() || !further_event(*rpc).empty()) rpcs.push_back(rpc);
+    }
   return rpcs;
 }
 
-/// The success and then the failures.
+/// The success, the failures, and then any further event.
 std::variant<std::vector<const Descriptor*>, Fault> alternatives_of(const MethodDescriptor& rpc) {
   const auto fault = [&](const std::string& what, const std::string& repair) {
     return Fault{locate(rpc, *rpc.file()), "step " + std::string(rpc.name()) + ": or_fails " + what, repair};
   };
+  if (auto of_wait = wait_fault(rpc)) return *of_wait;
   const auto* success = rpc.output_type();
   if (!is_event(*success))
     return fault("needs an rpc that returns one event",
@@ -43,6 +53,14 @@ std::variant<std::vector<const Descriptor*>, Fault> alternatives_of(const Method
     if (event->file() != rpc.file() && !event->options().GetExtension(v1::event).failure())
       return fault("names " + name + ", which its own file does not mark as a failure",
                    "add `option (quadrille.v1.event).failure = true;` to it");
+    events.push_back(event);
+  }
+  if (const auto name = further_event(rpc); !name.empty()) {
+    const auto* event = rpc.file()->FindMessageTypeByName(name);
+    if (event == nullptr || !fields.insert(snake_case(name)).second)
+      return Fault{locate(rpc, *rpc.file()),
+                   "step " + std::string(rpc.name()) + " needs " + name + " as an event of its own",
+                   "declare that message in this file, and do not name it in or_fails"};
     events.push_back(event);
   }
   return events;
@@ -64,11 +82,12 @@ bool add_outcomes(const google::protobuf::FileDescriptor& file, google::protobuf
     for (const auto* event : std::get<0>(alternatives)) {
       FileEditor::add_field(outcome, snake_case(std::string(event->name())), FileEditor::type_of(*event))
           .set_oneof_index(0);
-      if (event != rpc->output_type() && event->file() == &file)
+      if (event != rpc->output_type() && event->file() == &file && event->name() != further_event(*rpc))
         copy->mutable_message_type(event->index())->mutable_options()->MutableExtension(v1::event)->set_failure(true);
     }
     editor.rpc().set_output_type(editor.own_type(outcome.name()));
     editor.rpc().mutable_options()->MutableExtension(v1::step)->clear_or_fails();
+    editor.rpc().mutable_options()->MutableExtension(v1::step)->clear_or_waits();
   }
   return !rpcs.empty();
 }

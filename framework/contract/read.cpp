@@ -4,6 +4,7 @@
 #include "contract/external.hpp"
 #include "contract/identity.hpp"
 #include "contract/key_field.hpp"
+#include "contract/later_results.hpp"
 #include "contract/model.hpp"
 #include "contract/open_events.hpp"
 #include "contract/slips.hpp"
@@ -146,6 +147,7 @@ class Reader {
             *service.method(i), participant, [this](const Descriptor& message) { event(message); }, reading_.faults));
       for (auto& faulty : unresolved(participant)) reading_.faults.push_back(std::move(faulty));
       resolve_identities(participant, reading_);
+      resolve_later_results(participant, reading_);
     }
     participant.aggregate = own_aggregate(participant);
     participant.hears = heard_contexts(participant);

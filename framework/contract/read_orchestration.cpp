@@ -48,7 +48,8 @@ bool refuses_after_effect(const FileDescriptor& file, const OrchestratedStep& st
         has_effect = step_option(rpc).kind() == v1::COMPENSATABLE;
         refuses_later |= !std::ranges::all_of(step.no, emits);
       } else {
-        refuses_later |= rpc.options().GetExtension(v1::step).continues_size() > 0 && std::ranges::any_of(step.no, emits);
+        const auto& option = rpc.options().GetExtension(v1::step);
+        refuses_later |= option.continues_size() > 0 && !option.has_finishes() && std::ranges::any_of(step.no, emits);
       }
     }
     if (has_effect && refuses_later) return true;

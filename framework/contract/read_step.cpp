@@ -48,6 +48,9 @@ struct StepReader {
     step.key = option.key();
     step.passes_on = option.passes_on();
     step.cancels = option.cancels();
+    step.finishes = option.finishes().step();
+    step.late = option.finishes().late();
+    step.undone_by = option.finishes().undone_by();
     step.stops.assign(option.stops().begin(), option.stops().end());
     if (const auto* copied = copied_event(method)) step.copies = copied->full_name();
     step.continues.assign(option.continues().begin(), option.continues().end());

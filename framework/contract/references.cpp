@@ -28,6 +28,8 @@ std::vector<Fault> unresolved(const Participant& participant) {
   for (const auto& step : participant.steps) {
     must_exist(step, step.compensated_by, "compensated_by");
     for (const auto& settled : step.settles) must_exist(step, settled, "settles");
+    must_exist(step, step.finishes, "finishes.step");
+    must_exist(step, step.undone_by, "finishes.undone_by");
     for (const auto& stopped : step.stops) must_exist(step, stopped, "stops");
     if (step.cancels && (step.start != Start::command || step.continues.size() != 1))
       fault(step.location, "step " + step.name + " has `cancels`, which needs a command and one event in continues",

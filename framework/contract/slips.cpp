@@ -112,6 +112,11 @@ class SlipSearch {
     for (const auto* other : rpcs_)
       if (other->service() == rpc.service()) steps.push_back(name(other));
     if (rpc.output_type()->file() == &file_) message_names(place, title + "or_fails", option.or_fails());
+    for (const auto& typed : {option.or_waits().event(), option.or_waits().until()}) {
+      google::protobuf::RepeatedPtrField<std::string> names;
+      *names.Add() = typed;
+      message_names(place, title + "or_waits", names);
+    }
     if (const auto* undo = unclaimed_compensation(rpc);
         undo != nullptr && !option.compensated_by().empty() && std::ranges::count(steps, option.compensated_by()) == 0)
       found_.push_back({place, title + "compensated_by names '" + option.compensated_by() + "', which is not " + a_step,

@@ -126,6 +126,8 @@ bool ends_wait(const Model& model, const Step& timer, const Step& step, const Ev
   const bool arms = arming->name == step.name;
   const bool exits = event.name == step.loop_exit();
   if (arms && exits) return is_timeout(model, timer);
+  // A timer that competes with its own arming step limits that step's wait for its result.
+  if (arms && !step.pending.empty() && step.is_rival_of(timer)) return event.name != step.pending;
   // A failure that is not public has a consumer, and in a loop that one decides on the next round.
   if (limits_other_outcome(model, timer, step, event) && ((!event.is_public && others_may_repeat(model, step)) ||
                                                           surely_goes_on(model, *participant, *arming, event.name)))

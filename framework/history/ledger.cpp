@@ -25,8 +25,9 @@ std::vector<Debt> compensation_ledger(const Graph& graph, const Instance& instan
   std::map<Graph::Node, std::vector<std::size_t>> proofs;
   for (std::size_t i = 0; i < happened.size(); ++i) {
     if (happened[i].step < 0 || happened[i].is_copy || graph.event(happened[i].event).failure) continue;
-    const auto compensation = compensation_of(graph, graph.step(happened[i].step));
-    if (compensation < 0) continue;
+    const auto& step = graph.step(happened[i].step);
+    const auto compensation = compensation_of(graph, step);
+    if (compensation < 0 || !step.is_result(graph.event(happened[i].event).name)) continue;
     debts.push_back({i, compensation, std::nullopt});
     const auto [entry, is_new] = proofs.try_emplace(compensation);
     for (std::size_t k = 0; is_new && k < happened.size(); ++k)

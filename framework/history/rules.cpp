@@ -66,7 +66,7 @@ Rules::Rules(const contract::Model& model, const contract::Participant& particip
       }
     plan_rivals(step, plan);
     for (const auto& name : step.stops) plans_.at(participant.find_step(name)).stopped_by.push_back(&step);
-    if (!step.stops.empty()) relevant.insert(plan.emits.begin(), plan.emits.end());
+    if (!step.stops.empty() || !step.finishes.empty()) relevant.insert(plan.emits.begin(), plan.emits.end());
     plan.loop = contract::undo_loop(whole_file == nullptr ? model : *whole_file, step);
     relevant.insert(plan.decisions.begin(), plan.decisions.end());
     for (const auto& [decision, events] : plan.reopened_by) relevant.insert(events.begin(), events.end());
@@ -78,7 +78,8 @@ Rules::Rules(const contract::Model& model, const contract::Participant& particip
     undoing.undoes.push_back(&step);
     with_payload_.insert(plan.emits.begin(), plan.emits.end());
     for (const auto& name : plan.compensation->emits()) relevant.insert(&model.events.at(name));
-    if (!contract::have_same_key(model, step, *plan.compensation)) undoing.distant.push_back(&step);
+    if (step.finishes.empty() && !contract::have_same_key(model, step, *plan.compensation))
+      undoing.distant.push_back(&step);
   }
   relevant.insert(with_payload_.begin(), with_payload_.end());
   for (const auto& [step, plan] : plans_)
@@ -123,6 +124,8 @@ void Rules::plan_rivals(const contract::Step& step, Plan& plan) const {
     if (decides_once && is_decision(model_, step, *event) && !awaited.contains(event) &&
         plan.decisions.insert(event).second && event->failure)
       plan.reopened_by[event] = awaited;
+  // An orchestrator resends its command while the step waits, which must not begin a second wait.
+  if (step.is_commanded && !step.pending.empty()) plan.decisions.insert(&model_.events.at(step.pending));
   for (auto& [decision, events] : plan.reopened_by)
     if (wait.decided_by.contains(decision->name))
       std::erase_if(events, [&](const auto* event) { return wait.renewed_by.contains(event->name); });
@@ -169,6 +172,13 @@ void Rules::mark(const contract::Step& step, Scope& scope, std::span<const Fact>
 }
 
 Ruling Rules::judge(const contract::Step& step, const Scope& scope, std::span<const Fact> facts) const {
+  if (!step.finishes.empty()) return judge_finish(step, scope, facts);
+  auto ruling = judge_race(step, scope, facts);
+  if (ruling.forbids == Rule::none) ruling.to_withdraw = open_waits(step, scope, facts);
+  return ruling;
+}
+
+Ruling Rules::judge_race(const contract::Step& step, const Scope& scope, std::span<const Fact> facts) const {
   const auto& plan = plans_.at(&step);
   const Fact* end = nullptr;
   const Fact* undone = nullptr;
@@ -221,7 +231,8 @@ Ruling Rules::judge_compensation(const contract::Step& step, const Scope& scope,
                             previous->cause_id != fact.cause_id;
     previous = &fact;
     if (std::ranges::any_of(undoes, [&](const auto* done) { return is_by(fact, *done); })) {
-      if (scope.excludes(fact.scope)) continue;
+      const auto is_result = [&](const auto* done) { return done->is_result(fact.type->name); };
+      if (scope.excludes(fact.scope) || !std::ranges::all_of(undoes, is_result)) continue;
       refused |= fact.type->failure;
       doubt = nullptr;
       if (fact.type->failure) continue;
@@ -242,9 +253,12 @@ Ruling Rules::judge_compensation(const contract::Step& step, const Scope& scope,
   for (const auto* done : open)
     if (done->scope.is_within(scope)) ruling.to_undo.push_back(done);
   if (!ruling.to_undo.empty()) {
-    ruling.is_partial = step.null_safe && std::ranges::any_of(undoes, [&](const contract::Step* done) {
-                          return std::ranges::none_of(open, [&](const Fact* fact) { return is_by(*fact, *done); });
-                        });
+    ruling.is_partial =
+        step.null_safe && std::ranges::any_of(undoes, [&](const contract::Step* done) {
+          return done->finishes.empty() && std::ranges::none_of(open, [&](const Fact* fact) {
+                   return is_by(*fact, *done) || (fact->step != nullptr && fact->step->finishes == done->name);
+                 });
+        });
     return ruling;
   }
   if (doubt != nullptr) return {.may_have_postponed = doubt};

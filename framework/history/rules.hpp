@@ -39,6 +39,9 @@ struct Ruling {
   std::vector<const Fact*> to_undo{};
   bool is_partial = false;     ///< only some of the steps or items that the trigger may stand for were done
   bool is_unassigned = false;  ///< an item of a fan-out undoes something, but no event is known to be this item's
+  /// The step finishes another one, but the saga has gone on without its result. It runs, and a success is undone.
+  bool is_late = false;
+  std::vector<const Fact*> to_withdraw{};    ///< of a compensation: the pending events that have no result yet
   const Fact* may_have_postponed = nullptr;  ///< the compensation's own second choice has led straight back to it
 
   /// Why it is forbidden, as a clause.
@@ -98,6 +101,10 @@ class Rules {
   void plan_rivals(const contract::Step& step, Plan& plan) const;
   [[nodiscard]] bool is_by(const Fact& fact, const contract::Step& step) const;
   [[nodiscard]] bool has_led_to(const Fact& fact, const Scope& scope) const;
+  [[nodiscard]] Ruling judge_race(const contract::Step& step, const Scope& scope, std::span<const Fact> facts) const;
+  [[nodiscard]] Ruling judge_finish(const contract::Step& step, const Scope& scope, std::span<const Fact> facts) const;
+  [[nodiscard]] std::vector<const Fact*> open_waits(const contract::Step& compensation, const Scope& scope,
+                                                    std::span<const Fact> facts) const;
   [[nodiscard]] Ruling judge_compensation(const contract::Step& step, const Scope& scope,
                                           std::span<const Fact> facts) const;
 

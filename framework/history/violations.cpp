@@ -124,7 +124,8 @@ struct Inspection {
       const auto& step = graph.step(one.step);
       if (step.kind == v1::COMPENSATION && step.null_safe)
         return std::ranges::count(ledger, one.step, &Debt::compensation) > 0;
-      return step.kind != v1::QUERY && step.kind != v1::OBSERVER && !graph.event(one.event).failure;
+      const auto& event = graph.event(one.event);
+      return step.kind != v1::QUERY && step.kind != v1::OBSERVER && !event.failure && step.is_result(event.name);
     };
     const bool went_forward = std::ranges::any_of(instance.happened, [&](const Happening& one) {
       return one.step >= 0 && passes_pivot(one) && declared.may_complete(one.event);
@@ -172,6 +173,10 @@ struct Inspection {
     std::map<std::array<Graph::Node, 3>, std::uint32_t> said;  // by cause, step and the first event of the group
     for (const auto& happening : instance.happened) {
       if (happening.step < 0 || happening.cause < 0 || happening.event < 0 || happening.is_copy) continue;
+      // A success can follow a failure of the same wait.
+      if (const auto& step = graph.step(happening.step);
+          !step.finishes.empty() && step.leaves_open(graph.event(happening.event)))
+        continue;
       const auto& groups = graph.step(happening.step).outcomes;
       const auto group = std::ranges::find_if(groups, [&](const contract::OutcomeGroup& one) {
         return std::ranges::find(one.events, graph.event(happening.event).name) != one.events.end();

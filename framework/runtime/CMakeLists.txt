@@ -94,6 +94,7 @@ quadrille_library(runtime
     steps/hand.cpp
     steps/part.cpp
     steps/join.cpp
+    steps/later_results.cpp
     steps/rounds.cpp
     steps/timer_plan.cpp
     steps/waits.cpp

@@ -203,7 +203,7 @@ Witness::Outcome ExploredRun::run_step(const Role& role, int index, const google
   auto failures = declared.emits();
   const auto successes =
       std::erase_if(failures, [&](const std::string& event) { return !part.event_type(event).failure; });
-  if (failures.empty() || successes == 0 ||
+  if (failures.empty() || successes == 0 || runtime::admission_of(step).ruling().is_late ||
       runtime::admission_of(step).verdict() != runtime::StepAdmission::Verdict::run)
     return code(step);
   const auto round = step.round().number;

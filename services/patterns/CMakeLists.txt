@@ -4,6 +4,10 @@ quadrille_contract(manual_contracts
          offer.proto transfer.proto)
 target_include_directories(manual_contracts INTERFACE ${PROJECT_SOURCE_DIR}/services)
 
+# The example of framework/docs/guides/timeouts.md.
+quadrille_contract(checkout_example_contract PROTOS checkout.proto)
+target_include_directories(checkout_example_contract INTERFACE ${PROJECT_SOURCE_DIR}/services)
+
 # A back office that extends the long form of the three-step example.
 string(APPEND QUADRILLE_CONTRACTS_DIR ":${PROJECT_SOURCE_DIR}/tools/scaffold/example/contracts")  # protoc's import path, in this folder only
 quadrille_contract(office_contracts IMPORT_DIR webshop

@@ -79,9 +79,18 @@ void SagaFlow::find_alternatives() {
   for (const auto node : steps_) {
     const auto& step = graph_.step(node);
     const auto repeats = [&](Graph::Node follower) { return reaches(follower, node); };
+    const auto is_rival = [&](Graph::Node other) {
+      return other >= 0 && other != node && graph_.is_step(other) && graph_.step(other).is_rival_of(step);
+    };
+    // A timer that limits the wait of its arming step competes only with the results of that step.
+    const auto is_limited = [&](Graph::Node other) {
+      return is_rival(other) && step.timeout && step.timeout->armed_by == graph_.step(other).name &&
+             !graph_.step(other).pending.empty();
+    };
     if (std::ranges::none_of(graph_.next(node), repeats))
-      separate(possible([&](auto, auto to) { return to == node; }), possible([&](auto, auto to) {
-                 return to != node && graph_.is_step(to) && graph_.step(to).is_rival_of(step);
+      separate(possible([&](auto, auto to) { return to == node; }), possible([&](Graph::Node from, Graph::Node to) {
+                 if (is_limited(from)) return !graph_.is_step(to) && graph_.step(from).is_result(graph_.event(to).name);
+                 return is_rival(to) && !is_limited(to);
                }));
     for (const auto& group : step.outcomes)
       for (const auto& name : group.events) {

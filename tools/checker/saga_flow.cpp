@@ -17,7 +17,7 @@ SagaFlow::SagaFlow(const Graph& graph, const SagaView& saga) : graph_(graph), sa
 std::vector<Graph::Node> SagaFlow::steps_of(v1::StepKind kind) const {
   std::vector<Graph::Node> found;
   for (const auto node : steps_)
-    if (graph_.step(node).kind == kind) found.push_back(node);
+    if (graph_.step(node).kind == kind && graph_.step(node).finishes.empty()) found.push_back(node);
   return found;
 }
 

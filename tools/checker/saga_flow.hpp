@@ -35,7 +35,7 @@ class SagaFlow {
   [[nodiscard]] const Graph& graph() const { return graph_; }
   [[nodiscard]] const std::vector<Graph::Node>& steps() const { return steps_; }
   [[nodiscard]] const std::vector<Graph::Node>& events() const { return events_; }
-  /// Steps of a kind, in model order.
+  /// Steps of a kind, in model order. A step that finishes another one is judged as part of that one.
   [[nodiscard]] std::vector<Graph::Node> steps_of(v1::StepKind kind) const;
 
   /// The commands and external events that each start the same run of the saga, because a key identifies it.

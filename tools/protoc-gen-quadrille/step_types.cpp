@@ -19,7 +19,8 @@ std::set<std::string> undone_events(const contract::Model& model, const contract
   std::set<std::string> names;
   for (const auto& done : participant.steps)
     for (const auto& name : done.emits())
-      if (done.compensated_by == step.name && !model.events.at(name).failure) names.insert(name);
+      if (done.compensated_by == step.name && !model.events.at(name).failure && done.is_result(name))
+        names.insert(name);
   return names;
 }
 

@@ -4,6 +4,7 @@
 #include "contract/cpp_names.hpp"
 #include "contract/declared.hpp"
 #include "contract/fingerprint.hpp"
+#include "contract/later_results.hpp"
 #include "contract/short_form.hpp"
 #include "cpp_text.hpp"
 #include "orchestrator_class.hpp"
@@ -116,9 +117,24 @@ class ClassWriter {
     return step.types.result.empty() ? output(step) : step.declared.rpc + "Result";
   }
 
+  /// Of a step that finishes another one: the event for which it waits, and the function that withdraws it.
+  [[nodiscard]] std::string pending(const Step& step) const {
+    return type(*service_.file()->pool()->FindMessageTypeByName(step.declared.continues.front()));
+  }
+  [[nodiscard]] static std::string withdraw_function(const Step& step) {
+    return "withdraw_" + contract::snake_case(step.declared.finishes);
+  }
+  [[nodiscard]] static bool can_withdraw(const Step& step) {
+    return !step.declared.finishes.empty() && !step.declared.compensated_by.empty();
+  }
+  [[nodiscard]] bool needs_no_code(const Step& step) const {
+    return contract::late_step_of(participant_, step.declared) != nullptr;
+  }
+
   void declare(const Step& step) {
     const auto undoes = step.types.undone == nullptr ? "" : ", and undoes " + type(*step.types.undone);
-    line("  // " + step.declared.rpc + " handles " + trigger(step) + undoes + ". Override one of these:");
+    line("  // " + step.declared.rpc + " handles " + trigger(step) + undoes +
+         (needs_no_code(step) ? ". Without code, it calls the compensation:" : ". Override one of these:"));
     const auto function = [&](const std::string& first, const std::string& last) {
       line("  virtual " + result(step) + " " + step.types.function + "(const " + first + "&, Step& s" +
            (last.empty() ? "" : ", const " + last + "&") + ")\t{ " + (result(step) == "void" ? "" : "return ") +
@@ -130,6 +146,9 @@ class ClassWriter {
     }
     function(trigger(step), "");
     function(trigger(step), "State");
+    if (!can_withdraw(step)) return;
+    line("  // " + step.declared.compensated_by + " calls this first if " + step.declared.finishes + " still waits:");
+    line("  virtual void " + withdraw_function(step) + "(const " + pending(step) + "&, Step&) {}");
   }
 
   /// How a step without code gets some: the type in quadrille::repair, and the same in words.
@@ -159,6 +178,7 @@ class ClassWriter {
     line("  template <class Service>");
     line("  static constexpr void RequireStepsOf() {");
     for (const auto& step : steps_) {
+      if (needs_no_code(step)) continue;
       const auto& [declared, types] = step;
       const auto first = types.undone == nullptr ? trigger(step) : type(*types.undone);
       const auto hint = declared.passes_on
@@ -183,8 +203,11 @@ class ClassWriter {
       if (!step.types.reason.empty()) arguments.push_back(step.types.reason);
       const auto row =
           step.declared.passes_on ? "without_code<" + output(step) : "with_code<" + output(step) + ", " + inputs(step);
+      if (can_withdraw(step))
+        line("        Rows::template withdrawing<" + pending(step) + ">(\t[](auto& self, auto&... in) { self." +
+             withdraw_function(step) + "(in...); },");
       const auto start = "        Rows::template " + row + ">(";
-      const auto rest = join(arguments, ", ") + "),";
+      const auto rest = join(arguments, ", ") + (can_withdraw(step) ? "))," : "),");
       line(start + (start.size() + rest.size() > 120 ? "\t" : "") + rest);
     }
     line("    };");
@@ -202,8 +225,9 @@ class ClassWriter {
     line("  std::string_view fingerprint() const final\t{ return \"" + contract::fingerprint(service_) + "\"; }");
     line("  std::unique_ptr<::quadrille::Aggregate> new_aggregate() const final { return NewAggregate<Folded>(); }");
     std::string routes;
+    // A step that finishes a payment gets no default route, on which anyone could report money.
     for (const auto& step : steps_)
-      if (step.declared.start == contract::Start::command && has_short_code())
+      if (step.declared.start == contract::Start::command && step.declared.finishes.empty() && has_short_code())
         routes += "\tdefault_route<" + trigger(step) + ">(edge, \"/" + contract::snake_case(step.declared.rpc) +
                   "\", \"" + step.declared.rpc + "\");";
     if (!routes.empty()) line("  void default_routes(::quadrille::Edge& edge) const final {" + routes + " }");

@@ -75,6 +75,10 @@ Part::Part(Participant& participant, const std::map<std::string, std::chrono::mi
   check_laws(declared());
   const auto aggregate = participant.new_aggregate();
   steps_obey_rules_ = aggregate->steps_obey_rules;
+  for (const auto& step : declared().steps)
+    if (!step.finishes.empty() && !steps_obey_rules_)
+      throw Error(Disposition::stop, "step " + step.finishes + " of " + name() +
+                                         " has or_waits, which the older base classes do not support; derive from steps::Name");
   contract::add_implied_open_events(*participant.contract().file(), model_, steps_obey_rules_);
   contract::Model whole_file;
   if (std::ranges::any_of(declared().steps, contract::may_end_a_loop))

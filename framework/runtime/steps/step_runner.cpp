@@ -2,6 +2,7 @@
 
 #include "contract/declared.hpp"
 #include "contract/key_field.hpp"
+#include "contract/later_results.hpp"
 #include "contract/orchestration.hpp"
 #include "core/trace_context.hpp"
 #include "core/utf8.hpp"
@@ -29,6 +30,15 @@ MessagePtr repeated_refusal(const contract::Step& step, const history::Ruling& r
 
 MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigger, Step& step,
                            const detail::StepCode& code) {
+  auto outcome = run_code(entry, trigger, step, code);
+  if (!admission_.ruling().is_late) return outcome;
+  if (auto late = as_late(std::move(outcome))) return late;
+  static_cast<void>(step.already_recorded());
+  return MessagePtr(entry.outcome->New());
+}
+
+MessagePtr StepRunner::run_code(const detail::StepEntry& entry, const Message& trigger, Step& step,
+                                const detail::StepCode& code) {
   using detail::Signature;
   const auto& declared = step_of(entry);
   const auto skip = [&] {
@@ -54,6 +64,7 @@ MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigge
     auto refusal = repeated_refusal(declared, admission_.ruling(), entry);
     return refusal ? std::move(refusal) : skip();
   }
+  withdraw_pending(code);
   if (!code.call) return admission_.is_out_of_turn() ? skip() : pass_on(entry, trigger);
   if (declared.kind == v1::COMPENSATION && verdict == StepAdmission::Verdict::nothing_to_undo) {
     admission_.check_nothing_remains();
@@ -63,7 +74,12 @@ MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigge
 
   if (auto outcome = call(Signature::trigger_and_state)) return outcome;
   if (!declared.emits().empty() && admission_.is_out_of_turn()) return skip();
-  if (auto outcome = call(Signature::trigger); outcome || entry.undone == nullptr) return required(std::move(outcome));
+  if (auto outcome = call(Signature::trigger)) return outcome;
+  if (const auto* finisher = contract::late_step_of(run_.part.declared(), declared)) {
+    undo_late(*finisher, trigger, code);
+    return pass_on(entry, trigger);
+  }
+  if (entry.undone == nullptr) return required(nullptr);
   return undo_each(entry, trigger, [&](const Message& undone) {
     auto outcome = call(Signature::undone_and_trigger, &undone);
     return required(outcome ? std::move(outcome) : call(Signature::undone, &undone));

@@ -69,6 +69,14 @@ class StepRunner final : public detail::Runner {
  private:
   OlderRun& older_run();
   [[nodiscard]] const contract::Step& step_of(const detail::StepEntry& entry) const;
+  [[nodiscard]] MessagePtr run_code(const detail::StepEntry& entry, const Message& trigger, Step& step,
+                                    const detail::StepCode& code);
+  // These three are in later_results.cpp.
+  /// Turns a success into the step's late event. Null for any other outcome.
+  [[nodiscard]] MessagePtr as_late(MessagePtr outcome) const;
+  void withdraw_pending(const detail::StepCode& code);
+  /// Calls the compensation of `finisher` for the success in `late`.
+  void undo_late(const contract::Step& finisher, const Message& late, const detail::StepCode& code);
   [[nodiscard]] MessagePtr pass_on(const detail::StepEntry& entry, const Message& trigger);
 
   const StepCalls::Run run_;

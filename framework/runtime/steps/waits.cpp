@@ -1,5 +1,6 @@
 #include "runtime/steps/waits.hpp"
 
+#include "contract/key_field.hpp"
 #include "contract/waits.hpp"
 #include "core/envelope.hpp"
 #include "core/key.hpp"
@@ -21,6 +22,32 @@ Wait::State state_after(Wait::State state, WaitEffect effect, bool can_resume) {
   return pauses ? Wait::State::paused : Wait::State::over;
 }
 
+std::string value_in(const google::protobuf::Message& event, const std::string& name) {
+  const auto* field = event.GetDescriptor()->FindFieldByName(name);
+  return field != nullptr && contract::can_be_key(*field) ? string_field(event, name) : "";
+}
+
+/// The wait of a step that finishes another one. Only a success ends it, because money can arrive at any time. The
+/// notice of a success that the first step has returned at once counts as a repetition.
+Wait find_later_result(const Part& part, const PlannedStep& step, Transaction& transaction, const std::string& key,
+                       const std::string& value) {
+  const auto& first = *part.declared().find_step(step.declared->finishes);
+  const auto results = step.declared->emits();
+  Wait wait;
+  transaction.events().for_each(part.stream_of(key), [&](const Event& event) {
+    for (const auto& message : part.read(event.type, event.payload)) {
+      const std::string type(message->GetTypeName());
+      const bool matches = step.correlation.empty() || value_in(*message, step.correlation) == value;
+      const Cause cause{key, event.saga_id, event.id, event.hops, event.traceparent};
+      if (type == first.pending && matches) wait = {Wait::State::open, cause, ""};
+      if (std::ranges::count(results, type) == 0 || part.event_type(type).failure) continue;
+      if (matches || (wait.state == Wait::State::open && event.causation_id == wait.cause.id))
+        wait = {Wait::State::answered, cause, std::string(message->GetDescriptor()->name())};
+    }
+  });
+  return wait;
+}
+
 }  // namespace
 
 std::optional<std::string> waiting_aggregate(const PlannedStep& step, Transaction& transaction,
@@ -32,6 +59,7 @@ std::optional<std::string> waiting_aggregate(const PlannedStep& step, Transactio
 Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transaction, const std::string& key,
                const std::string& value) {
   const auto& declared = *step.declared;
+  if (!declared.finishes.empty()) return find_later_result(part, step, transaction, key, value);
   const auto rules = contract::wait_rules(part.model(), part.declared(), declared);
   const auto emitted = declared.emits();
   const auto stream = part.stream_of(key);
@@ -103,6 +131,14 @@ void store_correlations(const Part& part, StepDatabase& database, const google::
         throw Error(Disposition::park, what + " has a value that another aggregate uses; make it unique",
                     ReasonClass::contract);
     });
+  }
+  // A provider also sends a notice for a payment that has finished at once.
+  for (const auto& step : part.declared().steps) {
+    if (step.finishes.empty() || std::ranges::count(step.emits(), event.GetTypeName()) == 0) continue;
+    const auto& field = part.step(step.name).correlation;
+    if (const auto value = value_in(event, field); is_correlation_value(value))
+      database.write(
+          [=](Transaction& transaction) { static_cast<void>(transaction.sagas().correlate(field, value, key)); });
   }
 }
 

@@ -60,12 +60,19 @@ std::vector<Graph::Node> may_be_done(const SagaFlow& saga, Graph::Node sayer) {
     return node == sayer || saga.outside(node) || saga.saga().is_end(node);
   });
   std::vector<Graph::Node> done;
-  for (const auto step : saga.steps_of(v1::COMPENSATABLE))
+  // A step that waits for its result has done nothing yet, and a late success is undone without a trigger.
+  const auto ends_its_wait = [&](const contract::Step& step) {
+    const auto& other = saga.graph().step(sayer);
+    return !step.pending.empty() && step.service == other.service && (other.finishes == step.name || other.is_rival_of(step));
+  };
+  for (const auto step : saga.steps_of(v1::COMPENSATABLE)) {
+    if (ends_its_wait(saga.graph().step(step))) continue;
     if (step == sayer ? saga.graph().is_per_item(step)
                       : (done_before(saga, step, sayer) ||
                          (without_it.contains(step) && saga.beside(step, sayer) && !saga.depends_on(step, sayer) &&
                           !is_commanded_after(saga.graph(), step, sayer))))
       done.push_back(step);
+  }
   return done;
 }
 

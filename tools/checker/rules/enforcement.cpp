@@ -238,7 +238,9 @@ void rival_of_a_repeated_pivot(const Context& context, const SagaFlow& saga, Gra
     const auto competes_again = [&](Graph::Node other) {
       return other != rival && saga.settle_each_other(other, rival) && leads_to(saga, {node}, other);
     };
-    if (graph.is_step(node) || std::ranges::none_of(saga.steps_of(v1::PIVOT), competes_again)) continue;
+    if (graph.is_step(node) || !step.is_result(graph.event(node).name) ||
+        std::ranges::none_of(saga.steps_of(v1::PIVOT), competes_again))
+      continue;
     const auto& event = graph.event(node);
     if (step.leaves_open(event) && is_per_round)
       context.add("QDR110", Severity::warning, {pivot, node},

@@ -96,6 +96,8 @@ void fires_twice(const Context& context, const SagaFlow& saga, Graph::Node node)
     for (std::size_t i = 0; i < emitters.size(); ++i)
       for (std::size_t k = i + 1; k < emitters.size(); ++k)
         if (graph.step(emitters[i]).participant == graph.step(emitters[k]).participant &&  // else QDR103's
+            graph.step(emitters[i]).finishes != graph.step(emitters[k]).name &&
+            graph.step(emitters[k]).finishes != graph.step(emitters[i]).name &&
             saga.beside(emitters[i], emitters[k]) && !saga.settle_each_other(emitters[i], emitters[k]))
           tell(emitters[i], emitters[k],
                graph.event(trigger).short_name + " is emitted by " + graph.label(emitters[i]) + " and by " +

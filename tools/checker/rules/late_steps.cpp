@@ -180,7 +180,7 @@ void check_late_steps(const Context& context) {
   for (const auto& saga : context.sagas)
     for (const auto node : saga.steps()) {
       if (graph.conducts(node) || graph.model().find_participant(graph.step(node).participant)->external) continue;
-      if (graph.is_awaited(node)) command_that_comes_too_late(context, saga, node);
+      if (graph.is_awaited(node) && graph.step(node).finishes.empty()) command_that_comes_too_late(context, saga, node);
     }
   const std::set<std::string> specific{"QDR128", "QDR163", "QDR165", "QDR166"};
   std::set<std::string> broken;

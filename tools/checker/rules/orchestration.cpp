@@ -1,6 +1,7 @@
 #include "contract/orchestration.hpp"
 
 #include "checker/rules.hpp"
+#include "contract/later_results.hpp"
 #include "contract/paths.hpp"
 #include "contract/saga_data.hpp"
 
@@ -47,7 +48,7 @@ void reply_after_a_wait(const Context& context, const contract::Participant& con
     warn(step.location, step.name + " waits only one minute for the command " + waiting.full_name(), "add timeout: { after: { seconds: 3600 } } to " + step.name + ", or another time");
   const auto* undo = conductor.orchestration->find_step(step.compensated_by);
   for (const auto& other : context.graph.model().find_participant(step.participant)->steps)
-    if (undo != nullptr && std::ranges::count(other.triggers, undo->command) > 0 && !other.is_rival_of(waiting))
+    if (undo != nullptr && waiting.finishes.empty() && std::ranges::count(other.triggers, undo->command) > 0 && !other.is_rival_of(waiting))
       warn(other.location, waiting.full_name() + " still waits after " + other.name + " has cancelled its step", "add settles: \"" + waiting.name + "\" to " + other.name);
 }
 
@@ -92,6 +93,7 @@ void answered_otherwise(const Context& context, const contract::Participant& con
     for (auto& event : handler->emits()) emitted.insert(std::move(event));
     if (!handler->continues.empty()) reply_after_a_wait(context, conductor, step, *handler);
   }
+  if (const auto* finisher = contract::finisher_of(*commanded, *taker)) reply_after_a_wait(context, conductor, step, *finisher);
   for (const auto& reply : replies)
     if (emitted.erase(reply) == 0)
       add(context, "QDR139", step.location, step.name + " waits for " + reply + ", which " + taker->full_name() + " never emits",

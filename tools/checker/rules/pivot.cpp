@@ -12,7 +12,9 @@ std::vector<Graph::Node> after_success(const SagaFlow& saga, Graph::Node pivot) 
   const bool asked_again = graph.step(pivot).bound && graph.step(pivot).bound->max > 0;
   std::vector<Graph::Node> nodes;
   for (const auto follower : graph.next(pivot))
-    if (graph.is_step(follower) || (!graph.event(follower).failure && !(asked_again && saga.reaches(follower, pivot))))
+    if (graph.is_step(follower) ? graph.step(pivot).pending.empty() || !saga.settle_each_other(pivot, follower)
+                                : !graph.event(follower).failure && graph.step(pivot).is_result(graph.event(follower).name) &&
+                                      !(asked_again && saga.reaches(follower, pivot)))
       nodes.push_back(follower);
   return nodes;
 }

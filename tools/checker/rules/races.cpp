@@ -75,7 +75,7 @@ void command_beside_the_pivot(const Context& context, const SagaFlow& saga, Grap
   const auto& graph = context.graph;
   for (const auto node : graph.all_steps()) {
     const auto& narrowed = graph.step(node).sagas;
-    if (graph.step(node).start != contract::Start::command) continue;
+    if (graph.step(node).start != contract::Start::command || !graph.step(node).finishes.empty()) continue;
     const bool races =
         graph.is_awaited(node) ? saga.beside(node, pivot) && !saga.depends_on(pivot, node) : saga.outside(node);
     if (!races || saga.settled_by(pivot, node) ||

@@ -49,6 +49,25 @@ void command_with_another_key(const Context& context, Graph::Node command) {
                 "give the command's key field the name of the event's field that it must match");
 }
 
+/// QDR119: the aggregate's key does not tell which of several tries a notice is about.
+void notice_of_any_try(const Context& context, const SagaFlow& saga, Graph::Node node) {
+  const auto& graph = context.graph;
+  const auto& step = graph.step(node);
+  const auto first = graph.step_of(step.service, step.finishes);
+  const auto repeats = [&](Graph::Node next) { return saga.reaches(next, first); };
+  if (!contract::correlation_field(graph.model(), step).empty() ||
+      (std::ranges::none_of(graph.next(first), repeats) &&
+       !(graph.is_per_item(first) && graph.step(first).key.empty())))
+    return;
+  context.add("QDR119", Severity::error, {node},
+              graph.label(first) + " can run several times, and " + step.input_key + " does not tell which run " +
+                  graph.label(node) + " finishes",
+              "give " + graph.model().events.at(step.continues.front()).short_name +
+                  " and the command a field for the provider's id, and mark it in the command with "
+                  "[(quadrille.v1.field).key = true]",
+              {}, saga.saga().name);
+}
+
 /// QDR119: an external service's messages carry no saga id.
 void reply_outside_its_saga(const Context& context, const SagaFlow& saga, Graph::Node node) {
   const auto& graph = context.graph;
@@ -177,6 +196,7 @@ void check_waits(const Context& context) {
     for (const auto node : saga.steps()) {
       if (!runs_here(graph, node) || graph.conducts(node)) continue;
       reply_outside_its_saga(context, saga, node);
+      if (!graph.step(node).finishes.empty()) notice_of_any_try(context, saga, node);
       failure_that_strands(context, saga, node);
       if (!graph.step(node).continues.empty()) success_that_keeps_waiting(context, saga, node);
       if (graph.step(node).timeout) timer_after_completion(context, saga, node);

@@ -71,6 +71,12 @@ struct StepCode {
   std::function<Outcome(Signature, const google::protobuf::Message* undone)> call{};
   /// Set by the older base classes, whose compensations do not wait for an outcome. Runs if there is nothing to undo.
   std::function<void()> early_run{};
+  /// Calls the compensation with this index in the contract, with a signature that takes the undone event.
+  std::function<Outcome(int step_index, Signature, const google::protobuf::Message& trigger,
+                        const google::protobuf::Message& undone)>
+      undo{};
+  /// Calls the function that withdraws what the step with this index waits for.
+  std::function<void(int step_index, const google::protobuf::Message& pending)> withdraw{};
 };
 
 enum class LogLevel : std::uint8_t { debug, info, warn, error };

@@ -24,6 +24,8 @@ struct StepInput {
 struct TableRow {
   StepEntry entry;
   Outcome (*call)(Participant&, Signature, const StepInput&) = nullptr;  ///< null for a step without code
+  /// Set for a step that finishes another one.
+  void (*withdraw)(Participant&, const google::protobuf::Message& pending, Step&) = nullptr;
 };
 using StepTable = std::vector<TableRow>;
 
@@ -38,7 +40,19 @@ class StepsBase : public Participant, public Routes {
     const auto call = [&](Signature signature, const google::protobuf::Message* undone) {
       return row.call(*this, signature, {trigger, undone, aggregate, step});
     };
-    return runner_of(step).run(row.entry, trigger, step, row.call == nullptr ? StepCode() : StepCode{std::cref(call)});
+    const auto undo = [&](int index, Signature signature, const google::protobuf::Message& cause,
+                          const google::protobuf::Message& undone) {
+      const auto& other = step_table().at(static_cast<std::size_t>(index));
+      if (other.entry.undone != nullptr) return other.call(*this, signature, {cause, &undone, aggregate, step});
+      NoCode(step);
+      return Outcome();
+    };
+    const auto withdraw = [&](int index, const google::protobuf::Message& pending) {
+      step_table().at(static_cast<std::size_t>(index)).withdraw(*this, pending, step);
+    };
+    StepCode code{.undo = std::cref(undo), .withdraw = std::cref(withdraw)};
+    if (row.call != nullptr) code.call = std::cref(call);
+    return runner_of(step).run(row.entry, trigger, step, code);
   }
 
  protected:
@@ -97,6 +111,14 @@ struct Rows {
       }
       if (signature == Signature::trigger) return call(trigger, in.step);
       return call(trigger, in.step, static_cast<const typename Self::Folded&>(in.aggregate).state());
+    };
+    return row;
+  }
+
+  template <class Pending, class Function>
+  static TableRow withdrawing(Function, TableRow row) {
+    row.withdraw = [](Participant& self, const google::protobuf::Message& pending, Step& step) {
+      Function()(static_cast<Self&>(self), static_cast<const Pending&>(pending), step);
     };
     return row;
   }

@@ -1,0 +1,79 @@
+#include "contract/later_results.hpp"
+
+#include "contract/identity.hpp"
+
+#include <algorithm>
+
+namespace quadrille::contract {
+namespace {
+
+std::optional<Fault> finishing_fault(const Model& model, const Participant& participant, const Step& step,
+                                     const Step& first) {
+  const auto fault = [&](const std::string& what, const std::string& repair) {
+    return Fault{step.location, "step " + step.name + " finishes " + first.name + ", but " + what, repair};
+  };
+  if (step.start != Start::command || step.continues.size() != 1 || !first.pending.empty() || !first.finishes.empty() ||
+      std::ranges::count(first.emits(), step.continues.front()) == 0)
+    return fault("is not the one command that continues one of its events", "use or_waits on " + first.name);
+  if (step.kind != first.kind || step.compensated_by != first.compensated_by)
+    return fault("has another kind or compensation", "give both steps the same");
+  if (const auto* undo = participant.find_step(step.compensated_by);
+      undo != nullptr && !have_same_key(model, first, *undo))
+    return fault(undo->name + " names its aggregate by another field, so a late success would go unnoticed",
+                 "give " + first.name + " and " + undo->name + " the same option `key`");
+  if (step.late.empty() && step.kind != v1::COMPENSATABLE && step.kind != v1::PIVOT) return std::nullopt;
+  const auto* late = model.find_event(step.late);
+  const auto* result = late == nullptr ? nullptr : late->find_field("result");
+  const auto* undo = participant.find_step(step.undone_by);
+  const auto is_held = [&](const std::string& name) {
+    return name == step.late || name == result->type || model.events.at(name).failure;
+  };
+  if (result == nullptr || model.find_event(result->type) == nullptr || step.outcomes.size() != 1 ||
+      !std::ranges::all_of(step.emits(), is_held) || undo == nullptr || undo->input != step.late ||
+      model.find_event(undo->output) == nullptr)
+    return fault("has no way to undo a late success",
+                 "name in finishes.late an alternative that holds its one success in the field `result`, and in "
+                 "finishes.undone_by an rpc that takes that event and returns one event");
+  return std::nullopt;
+}
+
+void add_new(std::vector<std::string>& names, const std::string& name) {
+  if (std::ranges::count(names, name) == 0) names.push_back(name);
+}
+
+void link(const Model& model, Participant& participant, Step& step, Step& first) {
+  first.pending = step.continues.front();
+  add_new(first.open_events, model.events.at(first.pending).short_name);
+  for (const auto& name : step.emits())
+    if (const auto& event = model.events.at(name); name == step.late || first.leaves_open(event))
+      add_new(step.open_events, event.short_name);
+  for (const auto& other : participant.steps)
+    if (&other != &step && other.is_rival_of(first)) add_new(step.settles, other.name);
+}
+
+}  // namespace
+
+void resolve_later_results(Participant& participant, Reading& reading) {
+  for (auto& step : participant.steps) {
+    const auto first = std::ranges::find(participant.steps, step.finishes, &Step::name);
+    if (first == participant.steps.end()) continue;
+    for (const auto& name : step.emits())
+      if (reading.model.events.at(name).short_name == step.late) step.late = name;
+    if (auto fault = finishing_fault(reading.model, participant, step, *first))
+      reading.faults.push_back(std::move(*fault));
+    else
+      link(reading.model, participant, step, *first);
+  }
+}
+
+const Step* finisher_of(const Participant& participant, const Step& step) {
+  const auto found = std::ranges::find(participant.steps, step.name, &Step::finishes);
+  return found == participant.steps.end() ? nullptr : &*found;
+}
+
+const Step* late_step_of(const Participant& participant, const Step& step) {
+  const auto found = std::ranges::find(participant.steps, step.name, &Step::undone_by);
+  return found == participant.steps.end() ? nullptr : &*found;
+}
+
+}  // namespace quadrille::contract

@@ -1,0 +1,45 @@
+// The part of Rules that concerns steps whose result comes later. The mark of the step that has returned the pending
+// event tells its runs apart, and whatever follows from that event carries the same mark.
+#include "history/rules.hpp"
+
+#include <algorithm>
+
+namespace quadrille::history {
+
+Ruling Rules::judge_finish(const contract::Step& step, const Scope& scope, std::span<const Fact> facts) const {
+  const auto& first = *participant_.find_step(step.finishes);
+  const auto& id = plans_.at(&first).mark;
+  auto ruling = judge_race(step, scope, facts);
+  for (const auto& fact : facts) {
+    if (scope.excludes(fact.scope)) continue;
+    const bool is_own_result = is_by(fact, step) && fact.scope.mark(id) == scope.mark(id);
+    if (is_own_result && !fact.type->failure) return {Rule::first_wins, &fact};
+    const bool has_started_again = fact.step == &first && fact.mark > scope.mark(id);
+    if (has_started_again || (is_own_result && !step.leaves_open(*fact.type))) ruling = {Rule::first_wins, &fact};
+  }
+  if (ruling.forbids == Rule::none || step.late.empty()) return ruling;
+  return {.is_late = true};
+}
+
+std::vector<const Fact*> Rules::open_waits(const contract::Step& compensation, const Scope& scope,
+                                           std::span<const Fact> facts) const {
+  std::vector<const Fact*> open;
+  for (const auto* finisher : plans_.at(&compensation).undoes) {
+    if (finisher->finishes.empty()) continue;
+    const auto& first = *participant_.find_step(finisher->finishes);
+    const auto& id = plans_.at(&first).mark;
+    for (auto pending = facts.begin(); pending != facts.end(); ++pending) {
+      const auto ends_it = [&](const Fact& later) {
+        if (is_by(later, *finisher)) return later.scope.mark(id) == pending->scope.mark(id);
+        return is_by(later, compensation) && !compensation.leaves_open(*later.type) &&
+               pending->scope.is_within(later.scope);
+      };
+      if (pending->type->name == first.pending && pending->scope.is_within(scope) &&
+          std::none_of(std::next(pending), facts.end(), ends_it))
+        open.push_back(&*pending);
+    }
+  }
+  return open;
+}
+
+}  // namespace quadrille::history

@@ -1,0 +1,48 @@
+#pragma once
+
+#include "checkout.steps.hpp"
+#include "quadrille/provider.hpp"
+
+namespace checkout {
+
+using quadrille::from;
+
+struct Order : steps::Order {};
+
+/// Give the step FinishCharge a webhook route with your provider's signature check.
+struct Payment : steps::Payment {
+  quadrille::Provider bank{"bank"};
+
+  ChargeResult charge(const OrderPlaced& order, Step& step) override {
+    const auto charge = bank.post(step, "/charges", {{"amount", order.cents()}, {"order", order.order_id()}});
+    if (charge.is_declined()) return step.refuse<PaymentDeclined>(charge.text("error.message"));
+    auto pending = from<PaymentPending>(order);
+    pending.set_charge_id(charge.text("id"));
+    if (charge.text("status") == "pending") return pending;
+    return from<PaymentCharged>(pending);
+  }
+
+  FinishChargeResult finish_charge(const PaymentNotice& notice, Step& step, const State& state) override {
+    if (notice.status() == "succeeded") return from<PaymentCharged>(state.last<PaymentPending>(), notice);
+    if (notice.status() == "failed") return step.refuse<PaymentDeclined>("the payment failed");
+    return step.already_recorded();  // the wait goes on
+  }
+
+  void withdraw_charge(const PaymentPending& pending, Step& step) override {
+    bank.post(step, {"/charges/{}/cancel", pending.charge_id()});
+  }
+
+  PaymentRefunded refund(const PaymentCharged& charged, Step& step, const ShipmentRefused& refused) override {
+    bank.post(step, "/refunds", {{"charge", charged.charge_id()}});
+    return from<PaymentRefunded>(refused);
+  }
+};
+
+struct Shipping : steps::Shipping {
+  ShipResult ship(const PaymentCharged& order, Step& step) override {
+    if (step.take("stock/" + order.item(), 1)) return ParcelShipped{};
+    return step.refuse<ShipmentRefused>("out of stock");
+  }
+};
+
+}  // namespace checkout
