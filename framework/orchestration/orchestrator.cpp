@@ -194,7 +194,7 @@ std::unique_ptr<google::protobuf::Message> Orchestrator::handle(int step_index,
     return says;
   }
   if (const auto* runner = runtime_of(step).step_runner(); runner != nullptr && heard.cause == v1::SagaMove::PERSON && heard.rpc.empty())
-    next->move.mutable_progress()->set_reason(runner->cancel_reason(trigger, contract::default_cancel_reason));
+    next->move.mutable_progress()->set_reason(runner->cancel_reason(trigger, rpc == own.saga.cancel ? contract::default_cancel_reason : ""));
   const std::unique_ptr<google::protobuf::Message> context(saga.remembered().New());
   context->CopyFrom(saga.remembered());
   if (begins) begin_with(trigger, *context);

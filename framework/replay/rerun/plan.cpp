@@ -1,6 +1,7 @@
 #include "replay/rerun/plan.hpp"
 
 #include "contract/orchestration.hpp"
+#include "core/scope.hpp"
 #include "history/declared.hpp"
 #include "quadrille/error.hpp"
 #include "quadrille/v1/orchestration.pb.h"
@@ -182,8 +183,12 @@ class Planner {
         by_person.emplace(event.causation_id, event.recorded_at);
     for (const auto& id : unexplained_) {
       const auto& event = events_.at(id);
-      if (by_person.contains({event.causation_id, event.recorded_at})) recorded[id] = contract::continue_step;
       const auto cause = events_.find(event.causation_id);
+      if (by_person.contains({event.causation_id, event.recorded_at})) {
+        const auto& saga = *part_.declared().orchestration;
+        const bool by_client = !saga.cancel.empty() && cause != events_.end() && cause->second.type == saga.started;
+        recorded[id] = by_client ? saga.cancel : contract::continue_step;
+      }
       if (cause == events_.end() && !event.causation_id.empty()) continue;
       for (const auto from : cause == events_.end() ? std::vector{-1} : nodes_of(cause->second))
         for (const auto to : nodes_of(event))
@@ -257,6 +262,13 @@ class Planner {
 
   static void add(Plan& plan, PlannedRun run, std::vector<Event> recorded) {
     if (!recorded.empty()) run.at = recorded.front().recorded_at;
+    // An operator who has run a timer has given it a reason, which the arming event lacks.
+    if (auto scope = Scope::of(run.cause.traceparent); !recorded.empty()) {
+      const auto reason = Scope::of(recorded.front().traceparent).operator_reason();
+      const bool differs = reason != scope.operator_reason();
+      scope.set_operator_reason(reason);
+      if (differs) run.cause.traceparent = scope.into(run.cause.traceparent);
+    }
     const auto at = run.at;
     plan.items.push_back({std::move(run), std::move(recorded), at});
   }

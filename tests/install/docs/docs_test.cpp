@@ -186,7 +186,9 @@ TEST(Reference, OfErrorsIsWhatTheSourcesSay) {
   std::string edge;
   for (const auto* file : {"runtime/commands/edge_service.cpp", "runtime/commands/command_request.cpp",
                            "runtime/commands/command_job.cpp", "runtime/commands/list_request.cpp",
-                           "runtime/commands/callers.cpp", "runtime/commands/notice_routes.cpp", "runtime/commands/responses.cpp", "http/connection.hpp", "http/routes.cpp"})
+                           "runtime/commands/callers.cpp", "runtime/commands/notice_routes.cpp",
+                           "runtime/commands/responses.cpp", "http/connection.hpp", "http/routes.cpp",
+                           "runtime/commands/cancellation.cpp"})
     edge += content(source / "framework" / file);
   const std::regex problem(R"x(problem\(\s*(\d+), "([^"]+)")x");
   std::set<std::string> rows;
