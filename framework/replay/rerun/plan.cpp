@@ -210,6 +210,8 @@ class Planner {
       if (event.causation_id == cause_id && unexplained_.contains(id) && step_of(event) == &step)
         recorded.push_back(event);
     }
+    // A failure and a late success of one wait have the same cause, but each has a notice of its own.
+    if (!step.declared->finishes.empty() && recorded.size() > 1) recorded.resize(1);
     for (const auto& event : recorded) unexplained_.erase(event.id);
     return recorded;
   }
