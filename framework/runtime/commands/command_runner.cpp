@@ -143,7 +143,7 @@ http::Response CommandRunner::run(const PlannedStep& step, const google::protobu
   if (!job) return no_saga_waits(step.declared->name, engine_.context().part.key_of(command));
   const auto response = await(job);
   // The job has checked the access together with its step. This keeps a refusal from telling anything about the state.
-  if (response.status / 100 == 4 && request.may_access && is_key(job->about.key)) {
+  if (response.status != 201 && response.status < 500 && request.may_access && is_key(job->about.key)) {
     const auto& context = engine_.context();
     const auto transaction = context.store.begin();
     UnitOfWork unit(context.part, *transaction, engine_.settings().limits, context.clock.now());
