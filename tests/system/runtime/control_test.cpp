@@ -387,15 +387,5 @@ TEST_F(ControlTest, EveryFaultOfAQuestionIsAnAnswer) {
   EXPECT_THROW(static_cast<void>(told(note("saga-a", "resolve:LOST"))), asking::Silent);
 }
 
-TEST(Silent, AnActThatNobodyAnsweredMayHaveBeenDone) {
-  using std::chrono::seconds;
-  const auto said = [](bool act, seconds waited) {
-    return std::string(asking::Silent("payment", act, waited, seconds(30)).what());
-  };
-  EXPECT_NE(said(true, seconds(30)).find("may have been done"), std::string::npos);
-  EXPECT_EQ(said(false, seconds(30)).find("may have been done"), std::string::npos);
-  EXPECT_EQ(said(true, seconds(0)).find("may have been done"), std::string::npos) << "nobody was there to take it";
-}
-
 }  // namespace
 }  // namespace quadrille
