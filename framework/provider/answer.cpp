@@ -73,6 +73,7 @@ void ProviderAnswer::require_examined() const {
 }
 
 bool ProviderAnswer::is_declined() const {
+  if (kind_ == Kind::lost) require_examined();
   is_examined_ |= kind_ == Kind::declined;
   return kind_ == Kind::declined;
 }

@@ -21,9 +21,8 @@ std::vector<std::string> forms_of(std::span<const std::string> secrets) {
     // Beside a real password the user is an account's id, which answers contain on purpose.
     const auto colon = secret.find(':');
     const auto password = secret.substr(colon + 1);
-    constexpr std::size_t max_dummy_password = 1;
-    for (const auto& form :
-         {secret, to_base64(secret), password.size() > max_dummy_password ? password : secret.substr(0, colon)}) {
+    const bool is_real = password.size() >= min_secret_length && password != "x-oauth-basic";
+    for (const auto& form : {secret, to_base64(secret), is_real ? password : secret.substr(0, colon)}) {
       if (form.size() < min_secret_length) continue;
       std::string escaped;  // as some JSON writers have it
       for (const char c : form) escaped += c == '/' ? std::string("\\/") : std::string(1, c);

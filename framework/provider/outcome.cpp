@@ -30,7 +30,7 @@ std::optional<nlohmann::json> parse_body(std::string_view body) {
   }
 }
 
-std::string code_in(std::string_view body) {
+std::string code_in(std::string_view body, std::span<const std::string> secrets) {
   constexpr std::size_t max_length = 48;
   constexpr std::ptrdiff_t max_digits = 5;  // more may be the number of a card or an account
   const auto json = parse_body(body);
@@ -42,8 +42,9 @@ std::string code_in(std::string_view body) {
     const auto* value = find_member(*json, name);
     if (value == nullptr || (!value->is_string() && !value->is_number_integer())) continue;
     const auto code = scalar_text(*value);
-    if (!code.empty() && code.size() <= max_length && std::ranges::all_of(code, is_plain) &&
-        std::ranges::count_if(code, is_digit) <= max_digits)
+    const auto is_quoted = [&](const std::string& secret) { return code.find(secret) != std::string::npos; };
+    if (std::ranges::none_of(secrets, is_quoted) && !code.empty() && code.size() <= max_length &&
+        std::ranges::all_of(code, is_plain) && std::ranges::count_if(code, is_digit) <= max_digits)
       return " (" + code + ")";
   }
   return {};
@@ -93,7 +94,7 @@ std::string Outcome::why_final() const {
              : "";
 }
 
-std::string Outcome::result() const { return std::to_string(exchange_.status) + code_in(body()); }
+std::string Outcome::result() const { return std::to_string(exchange_.status) + code_in(body(), expected_.secrets); }
 
 void Outcome::throw_unknown(const std::string& cause) const {
   const auto& call = expected_.request.name;

@@ -6,6 +6,7 @@
 
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -41,6 +42,7 @@ class Outcome {
   [[nodiscard]] bool suggests_outage() const;
   /// Why a resend would end the same way, as a clause. Empty if one may help.
   [[nodiscard]] std::string why_final() const;
+  [[nodiscard]] int status() const { return exchange_.status; }
   /// Without the secrets.
   [[nodiscard]] const std::string& body() const { return exchange_.body; }
 
@@ -63,7 +65,7 @@ class Outcome {
 [[nodiscard]] std::optional<nlohmann::json> parse_body(std::string_view body);
 
 /// " (card_declined)" if the body has a short machine-readable code, and otherwise an empty text. The rest of a body
-/// may be personal data. The body has no secrets.
-[[nodiscard]] std::string code_in(std::string_view body);
+/// may be personal data.
+[[nodiscard]] std::string code_in(std::string_view body, std::span<const std::string> secrets = {});
 
 }  // namespace quadrille::provider

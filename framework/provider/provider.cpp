@@ -34,6 +34,7 @@ struct Provider::Impl {
   struct Trouble {
     std::string body;
     std::string why_final;
+    int status = 0;
   };
 
   Impl(const Provider& its_owner, std::string its_name, ProviderOptions its_options)
@@ -41,7 +42,9 @@ struct Provider::Impl {
 
   [[nodiscard]] static std::string answer_of(const provider::Outcome& outcome, Trouble& trouble) {
     constexpr std::size_t max_shown_bytes = 4096;
-    trouble = {.body = outcome.body().substr(0, max_shown_bytes), .why_final = outcome.why_final()};
+    trouble = {.body = outcome.body().substr(0, max_shown_bytes),
+               .why_final = outcome.why_final(),
+               .status = outcome.status()};
     return outcome.answer();
   }
 
@@ -60,7 +63,7 @@ struct Provider::Impl {
   }
 
   /// The network is used only where a program has read its settings, or a test has asked for it.
-  [[nodiscard]] std::string answer(Step& step, provider::Expectation expected, const std::string& key,
+  [[nodiscard]] std::string answer(Step& step, provider::Expectation& expected, const std::string& key,
                                    Trouble& trouble) {
     auto stand_in = detail::ProviderStandIn::serving(&owner);
     if (!stand_in && !endpoint.is_connected()) stand_in = detail::ProviderStandIn::of_this_thread();
@@ -120,17 +123,19 @@ struct Provider::Impl {
                              .answer_type = detail::answer_type<std::string>()};
     call.function = [&](const std::string& key) {
       try {
-        auto answered = answer(step,
-                               {.provider = name,
-                                .options = options,
-                                .request = request,
-                                .declines = details.declines.value_or(is_read ? std::set<int>() : options.declines),
-                                .is_resend = !is_read && runner != nullptr && runner->calls().is_resend()},
-                               is_read ? "" : key, trouble);
+        provider::Expectation expected{
+            .provider = name,
+            .options = options,
+            .request = request,
+            .declines = details.declines.value_or(is_read ? std::set<int>() : options.declines),
+            .is_resend = !is_read && runner != nullptr && runner->calls().is_resend()};
+        auto answered = answer(step, expected, is_read ? "" : key, trouble);
+        // A fake's decline may have no status.
+        const bool is_awaited = details.declines && (trouble.status == 0 || details.declines->contains(trouble.status));
         // As an error the call is void, so an operator's retry sends it again. An answer would be final.
-        if (const auto decline = decline_in(answered); decline && !is_read && !details.declines && !can_refuse(step))
+        if (const auto decline = decline_in(answered); decline && !is_awaited && !can_refuse(step))
           throw Error(Disposition::park,
-                      request.name + " was declined" + provider::code_in(*decline) +
+                      request.name + " was declined" + provider::code_in(*decline, expected.secrets) +
                           ", and this step cannot refuse; repair the cause at the provider and retry");
         return answered;
       } catch (const Error&) {

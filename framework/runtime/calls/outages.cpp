@@ -39,7 +39,7 @@ std::optional<Outages::Wait> Outages::admit(const std::string& provider, const s
   const std::scoped_lock lock(mutex_);
   auto& state = providers_[provider];
   if (state.is_closed) {
-    auto& next = state.next_probe.at(state.failed.count(job));
+    auto& next = state.next_probe.at(state.suspects.count(job));
     if (now < next) return wait_for(provider, state, job, now);
     next = now + quarter_since(state.since, now, longest_probe_gap);
     return std::nullopt;
@@ -55,6 +55,8 @@ std::optional<Outages::Wait> Outages::admit(const std::string& provider, const s
 std::optional<Outages::Wait> Outages::note_failure(const std::string& provider, const std::string& job, TimePoint now) {
   const std::scoped_lock lock(mutex_);
   auto& state = providers_[provider];
+  if (state.suspects.size() == max_failed_jobs) state.suspects.clear();
+  state.suspects.insert(job);
   if (now < state.answered_at) return std::nullopt;
   if (state.failed.empty()) state.since = now;
   const bool is_repeated = state.failed.contains(job);
@@ -64,11 +66,12 @@ std::optional<Outages::Wait> Outages::note_failure(const std::string& provider, 
   return is_repeated || hits_several ? std::optional(wait_for(provider, state, job, now)) : std::nullopt;
 }
 
-void Outages::note_answer(const std::string& provider, TimePoint now) {
+void Outages::note_answer(const std::string& provider, const std::string& job, TimePoint now) {
   const std::scoped_lock lock(mutex_);
   auto& state = providers_[provider];
   state.answered_at = std::max(state.answered_at, now);
   state.failed.clear();
+  state.suspects.erase(job);
   state.waited_at.reset();
   if (!std::exchange(state.is_closed, false)) return;
   state.reopened_at = now;

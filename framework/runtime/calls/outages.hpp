@@ -36,18 +36,19 @@ class Outages {
   [[nodiscard]] std::optional<Wait> admit(const std::string& provider, const std::string& job, TimePoint now);
   /// Empty if the failure may be the call's own, so that it counts as an attempt.
   [[nodiscard]] std::optional<Wait> note_failure(const std::string& provider, const std::string& job, TimePoint now);
-  void note_answer(const std::string& provider, TimePoint now);
+  void note_answer(const std::string& provider, const std::string& job, TimePoint now);
   /// The providers for which a step has waited lately, each with the start of its outage.
   [[nodiscard]] std::map<std::string, TimePoint> away(TimePoint now) const;
 
  private:
   struct State {
-    std::set<std::string> failed;  ///< the jobs that have failed since the last answer
-    TimePoint since{};             ///< of the first of those failures
+    std::set<std::string> failed;    ///< the jobs that have failed since the last answer
+    std::set<std::string> suspects;  ///< the jobs whose own last request has failed
+    TimePoint since{};               ///< of the first of those failures
     TimePoint answered_at{};
     std::optional<TimePoint> waited_at;
     bool is_closed = false;  ///< only probes are sent
-    /// For a job that has failed and for one that has not, so that calls which always fail cannot take every probe.
+    /// For other jobs and for the suspects, so that calls which always fail cannot take every probe.
     std::array<TimePoint, 2> next_probe{};
     TimePoint reopened_at{};
     std::uint32_t admitted = 0;  ///< since then

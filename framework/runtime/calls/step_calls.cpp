@@ -60,8 +60,8 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
                "step " + run_.step.name + " makes a call within a call; make them one after the other",
                ReasonClass::technical));
   if (const auto wait = run_.journal.calls.catch_up_wait;
-      wait.count() > 0 && records_.empty() && may_be_undone(run_.step))
-    stop(RetryAfter(wait, "the participant is catching up, and a later message may have cancelled this saga"));
+      wait.count() > 0 && may_be_undone(run_.step) && std::ranges::none_of(records_, &CallRecord::stands))
+    stop(RetryAfter(wait, std::string(catching_up_reason)));
   using Action = CallDecision::Action;
   constexpr std::chrono::milliseconds no_limit{-1};  // such a call gets its answer in place of a resend
   const auto decision = decide(stored_request(full_request), terms.answer_if_lost ? no_limit : run_.step.resend_within);
@@ -92,34 +92,37 @@ std::optional<std::string> StepCalls::note_answer(std::size_t index, std::option
                                                   const detail::CallTerms& terms) {
   using enum detail::CallEffect;
   const bool is_false = records_[index].answer_type == "bool" && answer == "0";
-  unreversed_.note_answer(index, terms.effect_of && answer ? terms.effect_of(*answer)
-                                 : is_false                ? nothing_to_reverse
-                                                           : unclear);
+  const auto effect = terms.effect_of && answer ? terms.effect_of(*answer) : is_false ? nothing_to_reverse : unclear;
+  // A mail is no reason for a refusal, and reverses nothing.
+  if (!terms.answer_if_lost || effect != nothing_to_reverse) unreversed_.note_answer(index, effect);
   return answer;
 }
 
 void StepCalls::reach_provider(const std::string& provider, const std::function<void()>& request) {
-  if (provider.empty() || run_.cause.is_scenario) return request();
+  if (provider.empty() || run_.cause.is_scenario || reaching_.contains(provider)) return request();
   auto& outages = run_.part.outages();
   if (auto wait = outages.admit(provider, job(), run_.now)) {
     outage_ = std::move(wait);
     std::rethrow_exception(outage_error_ = std::make_exception_ptr(Error(
                                Disposition::retry, "the request was not sent, because other requests have failed")));
   }
+  reaching_.insert(provider);
   try {
     request();
+    reaching_.erase(provider);
   } catch (...) {
+    reaching_.erase(provider);
     if (stop_ || run_.database.has_failed()) throw;
     if (const auto thrown = classify_thrown();
         thrown == Thrown::park || thrown == Thrown::not_yet || is_retry_after()) {
-      outages.note_answer(provider, run_.now);
+      outages.note_answer(provider, job(), run_.now);
     } else {
       outage_ = outages.note_failure(provider, job(), run_.now);
       outage_error_ = std::current_exception();
     }
     throw;
   }
-  outages.note_answer(provider, run_.now);
+  outages.note_answer(provider, job(), run_.now);
 }
 
 CallDecision StepCalls::decide(const std::string& request, ResendWindow resend_within) {

@@ -95,6 +95,7 @@ class StepCalls {
   std::set<std::size_t> replayed_;
   std::exception_ptr stop_;
   UnreversedCalls unreversed_;
+  std::set<std::string> reaching_;   ///< a request within an admitted one must not wait for a probe of its own
   std::exception_ptr outage_error_;  ///< the last error that was due to an outage
   std::optional<Outages::Wait> outage_;
 };

@@ -1,6 +1,9 @@
 #include "runtime/inbox/catch_up.hpp"
 
+#include "quadrille/error.hpp"
+
 #include <algorithm>
+#include <utility>
 
 namespace quadrille::runtime {
 namespace {
@@ -9,6 +12,12 @@ namespace {
 /// redelivered the messages of a dead instance by then.
 constexpr std::chrono::seconds catch_up_patience{45};
 constexpr std::chrono::seconds tolerated_lag{5};
+
+std::uint64_t end_of_stream(Broker& broker, const ConsumerProgress& consumer) try {
+  return broker.last_sequence(consumer.name);
+} catch (const Error&) {
+  return consumer.delivered + consumer.pending;  // the least that it can be
+}
 
 }  // namespace
 
@@ -21,24 +30,28 @@ void CatchUp::note_delivery(const Delivery& delivery) {
 
 void CatchUp::step(const std::vector<std::string>& consumers) {
   if (!consumers.empty() && !broker_.connected()) {
-    goals_.clear();
+    is_in_round_ = false;
     mark_.note_absence(clock_.now());
     return;
   }
   if (mark_.handled_until.load() == TimePoint::max()) return;
-  const bool is_new = goals_.empty();
-  if (is_new) began_ = clock_.now();
-  const auto progress = broker_.progress(consumers);
-  if (is_new) {
+  if (!std::exchange(is_in_round_, true)) {
+    goals_.clear();
     for (const auto& name : consumers) goals_[name].end = UINT64_MAX;
+    began_ = clock_.now();
     moved_at_ = clock_.steady();
   }
-  if (follow(progress)) moved_at_ = clock_.steady();
-  if (!goals_.empty() && clock_.steady() < moved_at_ + catch_up_patience) return;
-  const bool has_fallen_behind = goals_.empty() && clock_.now() > began_ + tolerated_lag &&
-                                 std::ranges::any_of(progress, [](const auto& one) { return one.pending > 0; });
-  goals_.clear();
+  const auto progress = broker_.progress(consumers);
+  // A broker that reports nothing may hold any number of messages.
+  if (follow(progress) || (progress.empty() && !goals_.empty())) moved_at_ = clock_.steady();
+  const bool is_overdue = clock_.steady() >= moved_at_ + catch_up_patience;
+  if (!goals_.empty() && !is_overdue) return;
+  // The postponed steps go before the timers, because their messages were in the broker too.
   mark_.returned_at = TimePoint::min();
+  if (!is_overdue && has_postponed_()) return;
+  const bool has_fallen_behind = !is_overdue && clock_.now() > began_ + tolerated_lag &&
+                                 std::ranges::any_of(progress, [](const auto& one) { return one.pending > 0; });
+  is_in_round_ = false;
   mark_.handled_until = has_fallen_behind ? began_ : TimePoint::max();
 }
 
@@ -51,7 +64,7 @@ bool CatchUp::follow(const std::vector<ConsumerProgress>& consumers) {
     if (consumer.pending == 0)
       goal.end = std::min(goal.end, consumer.delivered);
     else if (goal.end == UINT64_MAX)
-      goal.end = broker_.last_sequence(consumer.name);
+      goal.end = end_of_stream(broker_, consumer);
     const auto delivered = std::min(consumer.delivered, goal.end);
     has_moved |= std::exchange(goal.delivered, delivered) != delivered;
     // Older servers do not move the floor past a message that was delivered twice.

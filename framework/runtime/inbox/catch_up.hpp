@@ -4,6 +4,7 @@
 #include "ports/broker.hpp"
 #include "runtime/engine/backlog_mark.hpp"
 
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -16,7 +17,9 @@ namespace quadrille::runtime {
 class CatchUp {
  public:
   /// Everything outlives this object.
-  CatchUp(Broker& broker, const Clock& clock, BacklogMark& mark) : broker_(broker), clock_(clock), mark_(mark) {}
+  /// `has_postponed` tells whether a step still waits because of BacklogMark::call_wait().
+  CatchUp(Broker& broker, const Clock& clock, BacklogMark& mark, std::function<bool()> has_postponed)
+      : broker_(broker), clock_(clock), mark_(mark), has_postponed_(std::move(has_postponed)) {}
 
   /// `consumers`: those of all partitions. Called by one thread. Throws what the broker throws.
   void step(const std::vector<std::string>& consumers);
@@ -30,11 +33,13 @@ class CatchUp {
   Broker& broker_;
   const Clock& clock_;
   BacklogMark& mark_;
+  const std::function<bool()> has_postponed_;
+  bool is_in_round_ = false;
   struct Goal {
     std::uint64_t end = 0;
     std::uint64_t delivered = 0;
   };
-  std::map<std::string, Goal> goals_;  ///< by consumer; empty between rounds
+  std::map<std::string, Goal> goals_;  ///< of the consumers that have not reached theirs
   TimePoint began_{};
   std::chrono::steady_clock::time_point moved_at_{};
 };

@@ -39,7 +39,10 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
       broker_(broker),
       beginning_(part_, engine.context().store, broker, log_, layout.partitions),
       waiting_room_(engine, beginning_, retry),
-      catch_up_(broker, clock_, engine.environment().backlog),
+      catch_up_(broker, clock_, engine.environment().backlog, [this] {
+        const PendingMessages::Filter postponed{.reason = std::string(catching_up_reason)};
+        return !engine_.context().store.begin()->pending().list(part_.name(), postponed, 1).empty();
+      }),
       receiver_(broker.receiver()) {
   for (auto& consumer : contract::external_consumers(part_.model(), part_.declared()))
     importers_.emplace_back(engine, broker, retry, std::move(consumer));

@@ -136,12 +136,15 @@ void StepAdmission::check_nothing_remains() const {
   const auto is_undone = [this](const contract::Step* step) {
     return step != nullptr && step->compensated_by == step_.name;
   };
-  const bool has_outcome = std::ranges::any_of(facts_, [&](const history::Fact& fact) {
-    return std::ranges::any_of(part_.declared().steps, [&](const contract::Step& step) {
-      return is_undone(&step) && std::ranges::count(step.emits(), fact.type->name) > 0;
-    });
-  });
-  if (const auto retired = known_.retired_event(cause_.saga_id); !has_outcome && !retired.empty())
+  bool has_outcome = false;
+  bool has_success = false;
+  for (const auto& fact : facts_)
+    for (const auto& step : part_.declared().steps)
+      if (is_undone(&step) && std::ranges::count(step.emits(), fact.type->name) > 0) {
+        has_outcome = true;
+        has_success |= !fact.type->failure;
+      }
+  if (const auto retired = known_.retired_event(cause_.saga_id); !has_success && !retired.empty())
     throw Error(Disposition::park,
                 "compensation " + step_.name + " finds nothing to undo, but its saga has the retired event " + retired +
                     "; give " + part_.name() + " an upcaster for that event",

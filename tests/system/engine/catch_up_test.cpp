@@ -25,6 +25,21 @@ TEST_F(CatchingUp, ATimerWaitsForTheMessagesThatWereInTheBroker) {
   EXPECT_EQ(history("a"), "Opened Refunded Expired");
 }
 
+TEST_F(CatchingUp, ATimerWaitsForAStepThatHasPostponedItsCall) {
+  start({{"QUADRILLE_LEASE_TIME", "3s"}});
+  const std::string ticket = "a Charge:refused";
+  release();
+  send("Open", ticket);
+  stop_till();
+  send("Order", ticket);
+  await_published();
+  std::this_thread::sleep_for(std::chrono::seconds(2));  // a fresh trigger does not wait
+  fire_timers();
+  system_->start("till");
+  ASSERT_TRUE(eventually([&] { return count("events WHERE category = 'till'") == 3; }));
+  EXPECT_EQ(history(ticket), "Opened Charged Expired");
+}
+
 TEST_F(CatchingUp, ATotalRateIsDividedByThePartitions) {
   partitions_ = 16;
   start({{"QUADRILLE_STEP_LIMIT", "Charge.total-rate=4/s"}, {"QUADRILLE_LEASE_TIME", "3s"}});

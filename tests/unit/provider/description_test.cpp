@@ -160,7 +160,13 @@ TEST_F(DescribedProvider, MaskingChangesOnlyTheSecret) {
             R"({"uri":"/AC0123456789abc/1","by":"***"})");
   EXPECT_EQ(recorded("123456789012", R"({"n":1234567890123, "s":"123456789012"})"),
             R"({"n":1234567890123, "s":"***"})");
+  EXPECT_EQ(recorded("key0123456789:api_token", R"(["key0123456789"])"), R"(["***"])");
   EXPECT_EQ(recorded("nabcdefghijkl", R"(["\nabcdefghijkl"])"), R"(["\nabcdefghijkl"])");
+}
+
+TEST_F(DescribedProvider, AnErrorQuotesNoShortToken) {
+  describe({}, "s3cret");
+  EXPECT_THAT(post(MockProvider::reply(403, R"({"code":"bad_key_s3cret"})")), Not(HasSubstr("s3cret")));
 }
 
 class OAuthProvider : public DescribedProvider {
@@ -212,6 +218,10 @@ TEST_F(OAuthProvider, RenewsAnExpiredTokenAndNamesAFailedLogin) {
 
 TEST_F(DescribedProvider, AMailIsSentAtMostOnceAndItsStepGoesOn) {
   describe({.key_header = "", .at_most_once = true});
+  payment.charging = [this](const OrderPlaced& order, Step& step) {
+    bank->post(step, "/mails");
+    return charged_as(order);
+  };
   reply_in_turn({{"", true}, MockProvider::reply(429), MockProvider::reply(200), MockProvider::reply(500)});
   BilledShop shop(payment);
   shop.place("1");
@@ -222,6 +232,7 @@ TEST_F(DescribedProvider, AMailIsSentAtMostOnceAndItsStepGoesOn) {
   EXPECT_THAT(shop.listed(), IsEmpty());
   EXPECT_THAT(result_of([&](Step& step) { static_cast<void>(bank->post(step, "/mails").text("id")); }),
               HasSubstr("does not ask is_lost()"));
+  EXPECT_THAT(post(), HasSubstr("does not ask is_lost()")) << "it must not pass for a success";
 }
 
 TEST_F(DescribedProvider, ACallThatIsMadeOnceIsNotRepeatedAfterACrash) {

@@ -50,6 +50,26 @@ TEST_F(LostMoney, ARefusalThatTheDatabaseCausesAfterAnyCallIsListed) {
             1U);
 }
 
+TEST_F(LostMoney, AMailHidesNoCharge) {
+  EXPECT_EQ(listed_after_refusal([&](Step& step) {
+              charge_at(plain, step);
+              miss_a_coupon(step);
+              step.call_once("mail", [](const auto&) {});
+            }),
+            1U);
+}
+
+TEST_F(LostMoney, ARefundThatAwaitsOneStatusIsStuckAfterAnotherDecline) {
+  const Provider strict("strict", {.judge = [](const auto&) { return quadrille::ProviderVerdict::declined; }});
+  payment.charging = [](const OrderPlaced& order, Step&) { return charged_as(order); };
+  payment.refunding = [&](const PaymentCharged&, Step& step) {
+    static_cast<void>(strict.post(step, "/refunds", {}, {.declines = std::set{404}}).is_declined());
+  };
+  fake.responds("/refunds", {.status = 200});
+  shop.place("1", "lamp");
+  EXPECT_THAT(shop.stuck(), ElementsAre(HasSubstr("this step cannot refuse")));
+}
+
 TEST_F(LostMoney, ADeclinedSecondChargeListsTheFirst) {
   fake.responds("/second", {.status = 402});
   EXPECT_EQ(listed_after_refusal([&](Step& step) {

@@ -72,11 +72,38 @@ TEST_F(ProviderOutage, CallsThatAlwaysFailDoNotKeepANewOneWaiting) {
   EXPECT_EQ(shop.count<OrderCompleted>(), 1);
 }
 
+TEST_F(ProviderOutage, CallsThatAlwaysFailStaySuspectsAfterAnAnswer) {
+  is_away = false;
+  for (int i = 0; i < 10; ++i) shop.place("bad" + std::to_string(i));
+  for (int i = 1; i <= 4; ++i) {
+    shop.world.advance(20s);
+    shop.place(std::to_string(i));
+    shop.world.advance(3s);
+    EXPECT_EQ(shop.count<OrderCompleted>(), i);
+  }
+}
+
+TEST_F(ProviderOutage, AReadWithinACallSharesItsProbe) {
+  payment.charging = [this](const OrderPlaced& order, Step& step) {
+    step.call("bank", "charge", [&](const std::string&) {
+      step.read("bank", "rate", [&] {
+        if (is_away) throw quadrille::Error(quadrille::Disposition::retry, "no connection");
+      });
+    });
+    return charged_as(order);
+  };
+  for (const auto* id : {"1", "2", "3", "4"}) shop.place(id);
+  shop.world.advance(30s);
+  is_away = false;
+  shop.world.advance(1min);
+  EXPECT_EQ(shop.count<OrderCompleted>(), 4);
+}
+
 TEST(OutageRamp, DoublesTheCallsEachSecondAfterTheReturn) {
   quadrille::runtime::Outages outages;
   const quadrille::TimePoint start(24h);
   for (int i = 0; i < 3; ++i) static_cast<void>(outages.note_failure("bank", std::to_string(i), start + i * 1s));
-  outages.note_answer("bank", start + 1min);
+  outages.note_answer("bank", "0", start + 1min);
   const auto admitted_after = [&](std::chrono::seconds time) {
     int count = 0;
     for (int i = 0; i < 100; ++i) count += outages.admit("bank", "job", start + 1min + time) ? 0 : 1;
