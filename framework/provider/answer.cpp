@@ -90,12 +90,14 @@ bool ProviderAnswer::is_lost() const {
 
 std::string ProviderAnswer::header(std::string_view name) const {
   require_examined();
-  if (const auto value = headers_.find(lower_case(std::string(name))); value != headers_.end())
-    return scalar_text(*value);
+  for (const auto& recorded : headers_.items())  // an operator may have written them
+    if (lower_case(recorded.key()) == lower_case(std::string(name))) return scalar_text(recorded.value());
   if (kind_ != Kind::success) return {};
   throw Error(Disposition::park,
               "the answer to " + call_ + " has no header '" + std::string(name) +
-                  "'; only those in ProviderOptions::response_headers are recorded",
+                  "'; check that ProviderOptions::response_headers lists it, or settle the call with an answer whose "
+                  "first line is response-headers {\"" +
+                  std::string(name) + "\":\"VALUE\"}",
               ReasonClass::technical);
 }
 

@@ -171,7 +171,13 @@ std::string FakeProvider::answer_client(const std::string& key, const detail::Pr
     refuse_request(request, problem);
   };
   if (members.in_progress && reports_progress(key)) {
-    static_cast<void>(request.receive(*members.in_progress));
+    try {
+      static_cast<void>(request.receive(*members.in_progress));
+    } catch (const Unknown&) {
+      throw;
+    } catch (const Error&) {
+      report("the Provider takes `in_progress` for a refusal; let its judge return unknown");
+    }
     report("the Provider takes `in_progress` for an answer; let its judge return unknown");
   }
   const auto sent = request_for(key, request, route);
@@ -179,8 +185,11 @@ std::string FakeProvider::answer_client(const std::string& key, const detail::Pr
     check_change(sent);
   const auto id = receive(sent);
   if (id.empty() && members.decline_status == 0) return sent.recorded(id);
+  auto headers = members.headers;
+  for (auto& [name, value] : headers)
+    if (const auto place = value.find("{}"); place != std::string::npos) value.replace(place, 2, id);
   auto answer = request.receive(id.empty() ? Response{.status = members.decline_status, .body = members.decline}
-                                           : Response{.body = sent.recorded(id), .headers = members.headers});
+                                           : Response{.body = sent.recorded(id), .headers = headers});
   if (detail::after_word(detail::declined_word, detail::without_headers(answer)).has_value() != id.empty())
     report(id.empty() ? "the Provider takes its decline for a success; let its judge return declined"
                       : "the Provider's judge takes its success for a decline");

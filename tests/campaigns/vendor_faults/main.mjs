@@ -15,7 +15,8 @@ const orders = Array.from({length: Number(sagas)}, (_, index) => ({
 }));
 const tokenFile = join(folder, 'token');
 const mock = new Mock(vendors[name], tokenFile, below);
-const payment = ['--bank-url', await mock.listen(), '--bank-token-file', tokenFile, '--bank-timeout', `${requestTimeoutMs}ms`];
+const flag = vendors[name].decline ? '--bank' : '--mail';
+const payment = [`${flag}-url`, await mock.listen(), `${flag}-token-file`, tokenFile, `${flag}-timeout`, `${requestTimeoutMs}ms`];
 const shop = new Shop(bin, folder, {name: 'vendor-shop', flags: {payment}, variables: {VENDOR: name}});
 let kills = 0;
 

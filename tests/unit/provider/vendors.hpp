@@ -113,7 +113,7 @@ struct Square : steps::Payment {
 
 /// Sends a mail for each order, and charges nothing.
 struct Mailgun : steps::Payment {
-  quadrille::Provider mail{"bank", {.token_scheme = "Basic", .repeats_names = true, .at_most_once = true}};
+  quadrille::Provider mail{"mail", {.token_scheme = "Basic", .repeats_names = true, .at_most_once = true}};
 
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
     mail.post_form(step, "/v3/shop.example/messages",

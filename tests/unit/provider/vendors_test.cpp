@@ -71,6 +71,18 @@ TEST(VendorForms, AWrongDescriptionFailsTheExplorer) {
   };
   EXPECT_THAT(violations_of(adyen_with({.judge = hasty}), describe_adyen, "book"),
               Contains(HasSubstr("takes `in_progress` for an answer")));
+  EXPECT_THAT(violations_of(adyen_with({}), describe_adyen, "book"),
+              Contains(HasSubstr("`in_progress` for a refusal")));
+}
+
+TEST(VendorForms, TheNewIdCanBeInAHeader) {
+  FakeProvider fake;
+  fake.charges("/charges", {.headers = {{"Location", "/charges/{}"}}});
+  const Provider bank("bank", {.response_headers = {"location"}});
+  EXPECT_EQ(result_of([&](Step& step) {
+              EXPECT_EQ(bank.post(step, "/charges", {{"amount", 5}}).header("Location"), "/charges/ch_1");
+            }),
+            "done");
 }
 
 TEST(FakedHold, AMissingCaptureOrVoidIsReported) {
