@@ -149,15 +149,16 @@ void StepAdmission::check_nothing_remains() const {
                 "compensation " + step_.name + " finds nothing to undo, but its saga has the retired event " + retired +
                     "; give " + part_.name() + " an upcaster for that event",
                 ReasonClass::contract);
-  if (!part_.steps_obey_rules()) return;  // an older compensation gets the calls themselves
+  // A refusal lists the calls that it leaves, and an older compensation gets the calls themselves.
+  if (has_outcome || !part_.steps_obey_rules()) return;
   std::vector<CallRecord> calls;
   database_.read([&](Transaction& transaction) {
     calls = transaction.calls().of_saga(cause_.saga_id, "", index_key(cause_.key));
   });
   for (const auto& call : calls) {
     const bool is_own_item = scope_.item_text().empty() || call.item == scope_.item_text();
-    if (call.stands() && is_own_item && is_undone(part_.declared().find_step(call.step)) &&
-        (call.is_abandoned() || (!call.is_pending() && !has_outcome)))
+    if (call.is_exact() && call.stands() && !call.is_pending() && is_own_item &&
+        is_undone(part_.declared().find_step(call.step)))
       throw needs_operator(call, "stands without an event that " + step_.name + " could undo");
   }
 }
