@@ -124,25 +124,27 @@ TEST_F(SharedResources, WaitingForTheServiceObjectIsNoFailedAttempt) {
   EXPECT_TRUE(charged(2));
 }
 
-TEST_F(SharedResources, LockedRowIsNamedOnceForManySteps) {
+TEST_F(SharedResources, LockedRowIsNamedOnlyTenTimesForManySteps) {
   start();
   sql("INSERT INTO quadrille.quantities (resource, total) VALUES ('stock', 1000)");
   pqxx::connection other(system_->owner_url("till"));
   pqxx::work blocker(other);
   blocker.exec("UPDATE quadrille.quantities SET total = 999");
-  order(20, "Charge:take-stock Charge:call");
-  const auto lines = [&] {
+  order(40, "Charge:take-stock Charge:call");
+  const auto lines = [&](const std::string& text) {
     int found = 0;
     std::ifstream log(system_->log("till"));
     for (std::string line; std::getline(log, line);)
-      found += line.find("too long for a lock") != std::string::npos ? 1 : 0;
+      found += line.find(text) != std::string::npos && line.find("such lines") == std::string::npos ? 1 : 0;
     return found;
   };
-  ASSERT_TRUE(eventually([&] { return lines() > 0; }));
+  ASSERT_TRUE(eventually([&] { return lines("too long for a lock") > 0; }));
   std::this_thread::sleep_for(std::chrono::seconds(2));  // the others give up too
   blocker.commit();
-  ASSERT_TRUE(charged(20));
-  EXPECT_LT(lines(), 6);
+  ASSERT_TRUE(charged(40));
+  EXPECT_LE(lines("runs again: PostgreSQL: failed to take from a quantity: ERROR:  canceling statement due to lock "
+                  "timeout while updating tuple"),
+            10);
 }
 
 }  // namespace
