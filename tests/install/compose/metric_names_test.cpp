@@ -89,7 +89,8 @@ TEST_F(MetricNames, OfAlertsAndDashboardAreThoseOfARunningServiceOrOfTheTracker)
       for (const auto& name : metrics_in(target["expr"].get<std::string>()))
         asked_by[name] = "panel " + panel["title"].get<std::string>();
   EXPECT_GT(asked_by.size(), 20U);
-  const auto known = shown();
+  auto known = shown();
+  known.insert("provider_away_seconds");  // it has a series only after an outage
   for (const auto& [name, who] : asked_by)
     EXPECT_TRUE(known.contains(name) || of_the_tracker.contains(name)) << name << ", which is asked for by " << who;
 }
