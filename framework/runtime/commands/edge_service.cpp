@@ -118,7 +118,7 @@ Response EdgeService::command(const Edge::CommandRoute& route, const Request& re
   auto response = commands_.run(part_.step(route.step), *command, parsed);
   if (const auto& step = *part_.step(route.step).declared; step.cancels && !route.webhook && response.status < 300) {
     const auto wanted = preferred_wait(request.header("prefer"));
-    const auto place = waiting_places_.take({});
+    const auto place = waiting_places_.try_to_take();
     return await_cancellation(part_, step, store_, response, wanted.count() > 0 ? wanted : std::chrono::seconds(10),
                               [&] { return !place || stopping_; });
   }
@@ -150,7 +150,7 @@ void EdgeService::complete(Response& response, const Edge::CommandRoute& route, 
 
 Response EdgeService::saga(const std::string& key, const std::string& saga_id, const Request& request) {
   const auto wanted = preferred_wait(request.header("prefer"));
-  const auto place = wanted.count() > 0 ? waiting_places_.take({}) : nullptr;
+  const auto place = wanted.count() > 0 ? waiting_places_.try_to_take() : nullptr;
   const auto result = await_result(part_, store_, key, saga_id, wanted, [&] { return !place || stopping_; });
   if (!result.known) return saga_not_found();
   nlohmann::json members{{"key", key}, {"saga_id", saga_id}, {"state", result.state}, {"verdict", result.verdict}};

@@ -34,8 +34,11 @@ void StepSession::restart(Rerun reason) {
 
 Places::Place StepSession::await(Places& places) {
   const auto asked = environment_.clock.steady();
-  Places::Place place;
-  while (!(place = places.take(std::chrono::seconds(1)))) guarded([] {});
+  auto place = places.take([this] {
+    const std::scoped_lock lock(mutex_);
+    return phase_ == Phase::over;
+  });
+  if (!place) throw Restart();
   result_.database_time += environment_.clock.steady() - asked;
   return place;
 }

@@ -63,11 +63,11 @@ TEST_F(SlowSteps, KeepTheirResultWhenTheirMessageComesAgainInABacklog) {
 TEST_F(SlowSteps, LeaveTheirPlaceAtTheEdge) {
   runtime::Places places(1);
   {
-    const auto taken = places.take(std::chrono::milliseconds(0));
+    const auto taken = places.try_to_take();
     EXPECT_TRUE(taken);
-    EXPECT_FALSE(places.take(std::chrono::milliseconds(0)));
+    EXPECT_FALSE(places.try_to_take());
   }
-  EXPECT_TRUE(places.take(std::chrono::milliseconds(0)));
+  EXPECT_TRUE(places.try_to_take());
 }
 
 using HangingRetries = PaymentBench;
