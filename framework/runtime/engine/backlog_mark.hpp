@@ -8,17 +8,11 @@
 
 namespace quadrille::runtime {
 
-/// How far a participant has caught up with the broker. Work that relies on the absence of a message waits for it.
+/// Whether a participant has caught up with the broker. Until then, a later message may have cancelled any saga.
 struct BacklogMark {
-  /// The messages that the broker held at this time have been handled, so timers that were due by then may run.
-  std::atomic<TimePoint> handled_until{TimePoint::max()};
   /// When this instance started or was last without the broker, until it has caught up.
   std::atomic<TimePoint> returned_at{TimePoint::min()};
 
-  void note_absence(TimePoint now) {
-    handled_until = std::min(handled_until.load(), now);
-    returned_at = now;
-  }
   /// How long a step waits before its first outside call, if its trigger was recorded at that time. Mostly zero.
   [[nodiscard]] std::chrono::milliseconds call_wait(TimePoint recorded_at, TimePoint now) const {
     using namespace std::chrono;

@@ -8,10 +8,9 @@
 namespace quadrille::runtime {
 namespace {
 
-/// A round ends this long after its last delivery, so that a slow step cannot hold up all timers. The broker has
+/// A round ends this long after its last delivery, so that a hanging step cannot hold up all timers. The broker has
 /// redelivered the messages of a dead instance by then.
 constexpr std::chrono::seconds catch_up_patience{45};
-constexpr std::chrono::seconds tolerated_lag{5};
 
 std::uint64_t end_of_stream(Broker& broker, const ConsumerProgress& consumer) try {
   return broker.last_sequence(consumer.name);
@@ -19,47 +18,72 @@ std::uint64_t end_of_stream(Broker& broker, const ConsumerProgress& consumer) tr
   return consumer.delivered + consumer.pending;  // the least that it can be
 }
 
+bool has_acknowledged(const ConsumerProgress& consumer, std::uint64_t end) {
+  // Older servers do not move the floor past a message that was delivered twice.
+  return consumer.ack_floor >= end || (consumer.unacknowledged == 0 && consumer.delivered >= end);
+}
+
 }  // namespace
 
-void CatchUp::note_delivery(const Delivery& delivery) {
-  const bool lags = delivery.pending > 0 && delivery.published_at != TimePoint{} &&
-                    delivery.published_at + tolerated_lag < clock_.now();
-  auto no_backlog = TimePoint::max();
-  if (lags) mark_.handled_until.compare_exchange_strong(no_backlog, delivery.published_at);
+void CatchUp::note_own(const std::vector<std::string>& consumers) {
+  const std::scoped_lock lock(mutex_);
+  submitted_.clear();
+  for (const auto& name : consumers) submitted_[name] = 0;
+  interrupted_at_ = clock_.now();
 }
 
-void CatchUp::step(const std::vector<std::string>& consumers) {
-  if (!consumers.empty() && !broker_.connected()) {
-    is_in_round_ = false;
-    mark_.note_absence(clock_.now());
-    return;
-  }
-  if (mark_.handled_until.load() == TimePoint::max()) return;
-  if (!std::exchange(is_in_round_, true)) {
-    goals_.clear();
-    for (const auto& name : consumers) goals_[name].end = UINT64_MAX;
-    began_ = clock_.now();
-    moved_at_ = clock_.steady();
-  }
-  const auto progress = broker_.progress(consumers);
-  // A broker that reports nothing may hold any number of messages.
-  if (follow(progress) || (progress.empty() && !goals_.empty())) moved_at_ = clock_.steady();
-  const bool is_overdue = clock_.steady() >= moved_at_ + catch_up_patience;
-  if (!goals_.empty() && !is_overdue) return;
-  // The postponed steps go before the timers, because their messages were in the broker too.
-  mark_.returned_at = TimePoint::min();
-  if (!is_overdue && has_postponed_()) return;
-  const bool has_fallen_behind = !is_overdue && clock_.now() > began_ + tolerated_lag &&
-                                 std::ranges::any_of(progress, [](const auto& one) { return one.pending > 0; });
-  is_in_round_ = false;
-  mark_.handled_until = has_fallen_behind ? began_ : TimePoint::max();
+void CatchUp::note_submitted(const std::map<std::string, std::uint64_t>& sequences) {
+  const std::scoped_lock lock(mutex_);
+  for (auto& [name, newest] : submitted_)
+    if (const auto found = sequences.find(name); found != sequences.end()) newest = std::max(newest, found->second);
 }
 
-bool CatchUp::follow(const std::vector<ConsumerProgress>& consumers) {
-  bool has_moved = false;
+CatchUp::Progress CatchUp::step(const std::vector<std::string>& consumers, TimePoint wanted) {
+  std::unique_lock lock(mutex_);
+  if (!broker_.connected()) {
+    handling_.is_open = receiving_.is_open = false;
+    mark_.returned_at = interrupted_at_ = clock_.now();
+    has_returned_ = true;
+    return progress_;
+  }
+  const auto interrupted_at = interrupted_at_;
+  const auto submitted = submitted_;
+  lock.unlock();
+  if (progress_.handled >= std::max(wanted, interrupted_at) && !has_returned_) return progress_;
+
+  open(handling_, consumers);
+  open(receiving_, consumers);
+  const auto reports = broker_.progress(consumers);
+  follow(handling_, reports, has_acknowledged);
+  follow(receiving_, reports, [&](const ConsumerProgress& consumer, std::uint64_t end) {
+    const auto own = submitted.find(consumer.name);
+    return has_acknowledged(consumer, end) || (own == submitted.end() ? consumer.delivered : own->second) >= end;
+  });
+  if (handling_.goals.empty() || is_overdue(handling_)) {
+    // The postponed steps go before the timers, because their messages were in the broker too.
+    mark_.returned_at = TimePoint::min();
+    has_returned_ = has_returned_ && !is_overdue(handling_) && has_postponed_();
+    handling_.is_open = has_returned_;
+    if (!has_returned_) progress_.handled = handling_.began;
+  }
+  receiving_.is_open = !receiving_.goals.empty() && !is_overdue(receiving_);
+  if (receiving_.goals.empty() && progress_.handled >= interrupted_at) progress_.received = receiving_.began;
+  return progress_;
+}
+
+void CatchUp::open(Round& round, const std::vector<std::string>& consumers) const {
+  if (round.is_open) return;
+  round = {.is_open = true, .began = clock_.now(), .moved_at = clock_.steady(), .goals = {}};
+  for (const auto& name : consumers) round.goals.try_emplace(name);
+}
+
+bool CatchUp::is_overdue(const Round& round) const { return clock_.steady() >= round.moved_at + catch_up_patience; }
+
+void CatchUp::follow(Round& round, std::span<const ConsumerProgress> consumers, const HasReached& has_reached) {
+  bool has_moved = consumers.empty();  // a broker that reports nothing may hold any number of messages
   for (const auto& consumer : consumers) {
-    const auto found = goals_.find(consumer.name);
-    if (found == goals_.end()) continue;
+    const auto found = round.goals.find(consumer.name);
+    if (found == round.goals.end()) continue;
     auto& goal = found->second;
     if (consumer.pending == 0)
       goal.end = std::min(goal.end, consumer.delivered);
@@ -67,11 +91,9 @@ bool CatchUp::follow(const std::vector<ConsumerProgress>& consumers) {
       goal.end = end_of_stream(broker_, consumer);
     const auto delivered = std::min(consumer.delivered, goal.end);
     has_moved |= std::exchange(goal.delivered, delivered) != delivered;
-    // Older servers do not move the floor past a message that was delivered twice.
-    if (consumer.ack_floor >= goal.end || (consumer.unacknowledged == 0 && consumer.delivered >= goal.end))
-      goals_.erase(found);
+    if (has_reached(consumer, goal.end)) round.goals.erase(found);
   }
-  return has_moved;
+  if (has_moved) round.moved_at = clock_.steady();
 }
 
 }  // namespace quadrille::runtime

@@ -6,42 +6,65 @@
 
 #include <functional>
 #include <map>
+#include <mutex>
+#include <span>
 #include <string>
 #include <vector>
 
 namespace quadrille::runtime {
 
-/// Moves a BacklogMark. A round notes the end of the broker's stream, and lasts until all instances of the participant
-/// have acknowledged the messages before it, so new traffic cannot prolong it. One begins at the start, after a
-/// reconnect, and when deliveries lag.
+/// Finds out up to which time a participant has the broker's messages. A round notes the end of the broker's stream,
+/// and lasts until the consumers have reached it, so new traffic cannot prolong it.
 class CatchUp {
  public:
+  /// Of the messages that the broker held at each of these times:
+  struct Progress {
+    TimePoint handled{};   ///< all are acknowledged
+    TimePoint received{};  ///< all are delivered, and those of this instance's partitions are in its engine
+  };
+
   /// Everything outlives this object.
   /// `has_postponed` tells whether a step still waits because of BacklogMark::call_wait().
   CatchUp(Broker& broker, const Clock& clock, BacklogMark& mark, std::function<bool()> has_postponed)
       : broker_(broker), clock_(clock), mark_(mark), has_postponed_(std::move(has_postponed)) {}
 
+  /// Asks the broker while `wanted` is not handled, and after a start, a reconnect or a change of partitions.
   /// `consumers`: those of all partitions. Called by one thread. Throws what the broker throws.
-  void step(const std::vector<std::string>& consumers);
-  /// Thread-safe.
-  void note_delivery(const Delivery& delivery);
+  [[nodiscard]] Progress step(const std::vector<std::string>& consumers, TimePoint wanted);
+  /// This instance reads these consumers from now on. Thread-safe.
+  void note_own(const std::vector<std::string>& consumers);
+  /// `sequences`: the newest message of each consumer that the engine has now. Thread-safe.
+  void note_submitted(const std::map<std::string, std::uint64_t>& sequences);
 
  private:
-  /// Forgets the consumers that have reached their end. False if none has moved.
-  bool follow(const std::vector<ConsumerProgress>& consumers);
+  struct Goal {
+    std::uint64_t end = UINT64_MAX;
+    std::uint64_t delivered = 0;
+  };
+  struct Round {
+    bool is_open = false;
+    TimePoint began{};
+    std::chrono::steady_clock::time_point moved_at{};
+    std::map<std::string, Goal> goals;  ///< of the consumers that have not reached theirs
+  };
+  using HasReached = std::function<bool(const ConsumerProgress&, std::uint64_t end)>;
+
+  void open(Round& round, const std::vector<std::string>& consumers) const;
+  void follow(Round& round, std::span<const ConsumerProgress> consumers, const HasReached& has_reached);
+  [[nodiscard]] bool is_overdue(const Round& round) const;
 
   Broker& broker_;
   const Clock& clock_;
   BacklogMark& mark_;
   const std::function<bool()> has_postponed_;
-  bool is_in_round_ = false;
-  struct Goal {
-    std::uint64_t end = 0;
-    std::uint64_t delivered = 0;
-  };
-  std::map<std::string, Goal> goals_;  ///< of the consumers that have not reached theirs
-  TimePoint began_{};
-  std::chrono::steady_clock::time_point moved_at_{};
+  Round handling_;
+  Round receiving_;
+  Progress progress_;
+  bool has_returned_ = true;  ///< and the steps that waited for that have not all run
+  std::mutex mutex_;
+  std::map<std::string, std::uint64_t> submitted_;  ///< by own consumer
+  /// Messages that were delivered before this time may have gone to a dead instance or a lost connection.
+  TimePoint interrupted_at_ = clock_.now();
 };
 
 }  // namespace quadrille::runtime

@@ -48,10 +48,7 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
     importers_.emplace_back(engine, broker, retry, std::move(consumer));
   static_cast<void>(guarded(failures_, [this] { follow_versions(); }));  // before this instance records anything
   if (engine.settings().drive == Drive::steps) return;
-  if (!part_.declared().hears.empty()) {
-    engine.environment().backlog.handled_until = TimePoint{};
-    engine.environment().backlog.returned_at = clock_.now();
-  }
+  if (!part_.declared().hears.empty()) engine.environment().backlog.returned_at = clock_.now();
   waiting_room_.polled().start([this, failures = 0U]() mutable {
     bool found = false;
     const auto pause = guarded(failures, [&] {
@@ -66,10 +63,6 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
       threads_.emplace_back(
           [this, &importer](const std::stop_token& stopping) { repeat(stopping, [&] { run_importer(importer); }); });
     threads_.emplace_back([this](const std::stop_token& stopping) { repeat(stopping, [this] { receive(); }); });
-    catching_up_.start([this, failures = 0U]() mutable {
-      const auto pause = guarded(failures, [this] { catch_up_.step(all_consumers()); });
-      return pause ? std::max(*pause, poll_) : pause;
-    });
   } catch (...) {
     waiting_room_.polled().stop();
     throw;
@@ -136,6 +129,8 @@ void Dispatcher::receive() {
   defer_held_up(has_room);
   if (!has_room) return;
   auto deliveries = receiver_->receive(engine_.settings().batch, poll_);
+  std::map<std::string, std::uint64_t> newest;
+  for (const auto& delivery : deliveries) newest[delivery.consumer] = std::max(newest[delivery.consumer], delivery.sequence);
   pass_over_strays(deliveries);
   std::erase_if(deliveries, [this](const Delivery& delivery) {
     const auto& context = engine_.context();
@@ -145,11 +140,33 @@ void Dispatcher::receive() {
     receiver_->ack(std::span(&delivery, 1));
     return true;
   });
-  if (deliveries.empty()) return;
-  if (engine_.settings().drive == Drive::threads) catch_up_.note_delivery(deliveries.front());
-  look_for_newer(deliveries);
-  show_pending(deliveries);
-  submit(std::move(deliveries));
+  if (!deliveries.empty()) {
+    look_for_newer(deliveries);
+    show_pending(deliveries);
+    submit(std::move(deliveries));
+  }
+  catch_up_.note_submitted(newest);
+}
+
+void Dispatcher::hold_back_overtaking(std::vector<Deadline>& timers) {
+  if (engine_.settings().drive == Drive::steps || part_.declared().hears.empty()) return;
+  const auto partitions = next_layout_.load().partitions;
+  std::vector<std::string> consumers;
+  for (const auto& context : part_.declared().hears)
+    for (std::uint32_t lane = 0; lane < partitions; ++lane)
+      consumers.push_back(consumer_name(part_.name(), context, lane));
+  const auto latest = std::ranges::max_element(timers, {}, &Deadline::due_at);
+  const auto progress = catch_up_.step(consumers, timers.empty() ? TimePoint{} : latest->due_at);
+  const std::scoped_lock lock(mutex_);
+  std::erase_if(timers, [&](const Deadline& timer) {
+    if (timer.due_at <= progress.handled) return false;
+    // The engine keeps the order within a key, but a message from the stream of another key has its own queue.
+    return timer.due_at > progress.received ||
+           !engine_.context().leases.held(lane_lease(lane_of(timer.key, partitions))) ||
+           std::ranges::any_of(unanswered_, [&](const JobPtr& job) {
+             return job->about.key != timer.key && job->about.aggregates.contains(timer.key);
+           });
+  });
 }
 
 void Dispatcher::follow_versions() {
@@ -185,14 +202,6 @@ void Dispatcher::look_for_newer(const std::vector<Delivery>& deliveries) try {
   throw;
 }
 
-std::vector<std::string> Dispatcher::all_consumers() const {
-  std::vector<std::string> consumers;
-  for (const auto& context : part_.declared().hears)
-    for (std::uint32_t lane = 0; lane < next_layout_.load().partitions; ++lane)
-      consumers.push_back(consumer_name(part_.name(), context, lane));
-  return consumers;
-}
-
 void Dispatcher::follow_leases() {
   std::vector<Lease> lanes;
   for (std::uint32_t lane = 0; lane < layout_.partitions; ++lane)
@@ -216,6 +225,7 @@ void Dispatcher::follow_leases() {
   }
   pending_ = std::move(pending);
   show_pending({});
+  catch_up_.note_own(consumers);
   receiver_->listen(std::move(consumers));
 }
 

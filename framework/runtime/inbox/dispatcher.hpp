@@ -29,12 +29,14 @@ class Dispatcher final : public JobSource {
   /// Submits nothing more. It also stops listening, or the broker would send it the jobs that the engine cancels.
   void stop() {
     threads_.clear();
-    catching_up_.stop();
     waiting_room_.polled().stop();
     receiver_->listen({});
   }
   /// Reads the consumers of this layout from its next round on. Thread-safe.
   void follow(Layout layout) { next_layout_ = layout; }
+  /// Removes the timers that might overtake a message which was in the broker when they fell due. One thread calls it
+  /// regularly, also without timers. Throws what the broker throws.
+  void hold_back_overtaking(std::vector<Deadline>& timers);
   void finished(std::span<const JobPtr> jobs) override;
   /// Why messages of an external service are not imported; empty if they are. Thread-safe.
   [[nodiscard]] std::string import_failure() const;
@@ -54,7 +56,6 @@ class Dispatcher final : public JobSource {
   void follow_versions();
   /// Learns at once of a version that has started, before an event that it needs is passed over.
   void look_for_newer(const std::vector<Delivery>& deliveries);
-  [[nodiscard]] std::vector<std::string> all_consumers() const;
   /// Listens to the lanes whose leases are held now.
   void follow_leases();
   /// Shows how many messages wait at the broker.
@@ -98,7 +99,6 @@ class Dispatcher final : public JobSource {
   std::set<std::string> contracts_seen_;  ///< of the events received
   std::uint32_t failures_ = 0;
   std::vector<std::jthread> threads_;
-  Recurring catching_up_;
 };
 
 }  // namespace quadrille::runtime

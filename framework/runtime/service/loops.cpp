@@ -53,7 +53,7 @@ Loops::Loops(const Part& part, const Ports& ports, const telemetry::Log& log, te
   commands_.emplace(*engine_, settings_.retry);
   if (settings_.drive == Drive::threads) notices_.emplace(*engine_, *commands_, settings_.retry, settings_.notice_steps);
   dispatcher_.emplace(*engine_, broker, settings_.retry, settings_.poll, settings_.layout);
-  sweeper_.emplace(*engine_, settings_.retry, Sweeper::Settings{});
+  sweeper_.emplace(*engine_, settings_.retry, Sweeper::Settings{.hold_back = [this](auto& timers) { dispatcher_->hold_back_overtaking(timers); }});
   housekeeper_.emplace(*engine_, source);
   if (notices_) notices_->start();
 }

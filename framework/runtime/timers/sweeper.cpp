@@ -37,7 +37,7 @@ Sweeper::Sweeper(Engine& engine, const RetryPolicy& retry, Settings settings)
       log_(engine.context().log),
       instruments_(engine.context().instruments),
       retry_(retry),
-      settings_(settings) {
+      settings_(std::move(settings)) {
   if (engine.settings().drive == Drive::threads) polled_.start([this] { return step(); });
 }
 
@@ -55,12 +55,10 @@ std::optional<std::chrono::milliseconds> Sweeper::step() {
   return settings_.interval;
 }
 
-std::size_t Sweeper::sweep() {
-  if (store_.outlook().timers_from() > clock_.now()) return 0;
-  const auto running = polled_.snapshot();
+std::vector<Deadline> Sweeper::find_due(const std::map<std::string, std::string>& running) {
   // Timers of a newer version of the participant wait for an instance that has their steps.
   std::vector<std::string> steps;
-  std::size_t limit = engine_.settings().batch;
+  std::size_t limit = engine_.settings().batch + std::min(held_back_, PolledJobs::capacity);
   for (const auto& step : part_.declared().steps) {
     const std::size_t count = std::ranges::count_if(running, [&](const auto& job) { return job.second == step.name; });
     if (count >= PolledJobs::capacity) continue;
@@ -68,10 +66,7 @@ std::size_t Sweeper::sweep() {
     if (step.start == contract::Start::timer) steps.push_back(std::string(cancelled_timer_prefix) + step.name);
     limit += count;
   }
-  if (steps.empty()) return 0;
-  // A message that was in the broker before a timer fell due goes first.
-  const auto due_by = std::min(polled_.due_by(clock_.now(), engine_.handler().newer() != nullptr),
-                               engine_.environment().backlog.handled_until.load());
+  const auto due_by = polled_.due_by(clock_.now(), engine_.handler().newer() != nullptr);
   std::vector<Deadline> due;
   // A step with a heap of older timers fills the answer, so the others are asked for again without it.
   while (!steps.empty()) {
@@ -85,9 +80,18 @@ std::size_t Sweeper::sweep() {
     std::ranges::copy_if(found, std::back_inserter(due), [&](const Deadline& timer) { return timer.step == heap; });
     std::erase(steps, heap);
   }
+  std::erase_if(due, [&](const Deadline& timer) { return running.contains(timer.id); });
+  return due;
+}
+
+std::size_t Sweeper::sweep() {
+  auto due = store_.outlook().timers_from() > clock_.now() ? std::vector<Deadline>() : find_due(polled_.snapshot());
+  const auto found = due.size();
+  settings_.hold_back(due);
+  held_back_ = found - due.size();
+  if (due.empty()) return 0;
   std::vector<JobPtr> jobs;
   for (auto& timer : due) {
-    if (running.contains(timer.id)) continue;
     if (timer.step.starts_with(cancelled_timer_prefix)) {
       finish_cancelled(engine_.context(), retry_, timer.id);
       continue;

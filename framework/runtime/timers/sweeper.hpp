@@ -12,6 +12,7 @@ class Sweeper final : public JobSource {
  public:
   struct Settings {
     std::chrono::milliseconds interval{200};
+    std::function<void(std::vector<Deadline>&)> hold_back;  ///< see Dispatcher::hold_back_overtaking()
   };
 
   Sweeper(Engine& engine, const RetryPolicy& retry, Settings settings);
@@ -25,6 +26,8 @@ class Sweeper final : public JobSource {
  private:
   /// How many timers were submitted.
   [[nodiscard]] std::size_t sweep();
+  /// `running`: see PolledJobs::snapshot(). Those timers are left out.
+  [[nodiscard]] std::vector<Deadline> find_due(const std::map<std::string, std::string>& running);
 
   Engine& engine_;
   const Part& part_;
@@ -34,6 +37,7 @@ class Sweeper final : public JobSource {
   telemetry::Instruments& instruments_;
   const RetryPolicy& retry_;
   const Settings settings_;
+  std::size_t held_back_ = 0;  ///< by the last sweep
   PolledJobs polled_;
 };
 

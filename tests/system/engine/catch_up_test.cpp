@@ -40,6 +40,20 @@ TEST_F(CatchingUp, ATimerWaitsForAStepThatHasPostponedItsCall) {
   EXPECT_EQ(history(ticket), "Opened Charged Expired");
 }
 
+TEST_F(CatchingUp, ATimerWaitsForTheMessagesOfAnInstanceThatHasDied) {
+  start({{"QUADRILLE_LEASE_TIME", "6s"}});
+  system_->start("till", 1);
+  ASSERT_TRUE(eventually([&] { return metric("lanes_held", "", 1) >= 0; }));
+  send("Open", "a");
+  ASSERT_TRUE(eventually([&] { return count("outbox") == 0; }));
+  system_->process("till", metric("lanes_held") == 1 ? 0 : 1).kill();
+  send("Withdraw", "a");
+  await_published();
+  fire_timers();
+  ASSERT_TRUE(eventually([&] { return count("events WHERE key = 'a'") == 3; }));
+  EXPECT_EQ(history("a"), "Opened Refunded Expired");
+}
+
 TEST_F(CatchingUp, ATotalRateIsDividedByThePartitions) {
   partitions_ = 16;
   start({{"QUADRILLE_STEP_LIMIT", "Charge.total-rate=4/s"}, {"QUADRILLE_LEASE_TIME", "3s"}});

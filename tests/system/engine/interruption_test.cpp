@@ -55,7 +55,8 @@ TEST_F(Interruption, NothingOvertakesACallWhenItsPartitionMoves) {
   system_->start("till", 1);
   ASSERT_TRUE(eventually([&] { return metric("lanes_held", "", 1) == 8; }));
   race_with_timers_and_compensations();
-  ASSERT_TRUE(eventually([&] { return metric("jobs_queued", "", 1) > tickets || count("events") > tickets; }));
+  const auto queued = [&] { return metric("jobs_queued") + metric("jobs_queued", "", 1); };
+  ASSERT_TRUE(eventually([&] { return queued() >= 3 * tickets || count("events") > tickets; }));
   release();
   expect_charges_first();
   EXPECT_EQ(calls().size(), std::size_t{tickets});
