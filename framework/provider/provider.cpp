@@ -116,6 +116,7 @@ struct Provider::Impl {
     auto* runner = runner_of(step);
     if (!is_read) require_safe_resend(runner, request);
     if (!is_read && runner != nullptr) runner->before_call();
+    if (!is_read && runner != nullptr && options.at_most_once) runner->calls().admit_before_start(name, request.text);
     Trouble trouble;
     detail::OutsideCall call{.request = request.text,
                              .is_read = is_read,

@@ -85,6 +85,7 @@ quadrille_library(runtime
     calls/call_journal.cpp
     calls/call_decision.cpp
     calls/outages.cpp
+    calls/provider_gate.cpp
     calls/step_calls.cpp
     steps/edited_retry.cpp
     steps/effect_step.cpp

@@ -28,12 +28,6 @@ bool is_about_configuration() try { throw; } catch (const Error& error) {
 /// A cancelled saga must not keep what such a step has done.
 bool may_be_undone(const contract::Step& step) { return step.kind == v1::COMPENSATABLE || step.kind == v1::PIVOT; }
 
-bool is_retry_after() try { throw; } catch (const RetryAfter&) {
-  return true;
-} catch (...) {
-  return false;
-}
-
 }  // namespace
 
 std::string first_call_name(const contract::Step& step, const Scope& scope) {
@@ -96,33 +90,6 @@ std::optional<std::string> StepCalls::note_answer(std::size_t index, std::option
   // A mail is no reason for a refusal, and reverses nothing.
   if (!terms.answer_if_lost || effect != nothing_to_reverse) unreversed_.note_answer(index, effect);
   return answer;
-}
-
-void StepCalls::reach_provider(const std::string& provider, const std::function<void()>& request) {
-  if (provider.empty() || run_.cause.is_scenario || reaching_.contains(provider)) return request();
-  auto& outages = run_.part.outages();
-  if (auto wait = outages.admit(provider, job(), run_.now)) {
-    outage_ = std::move(wait);
-    std::rethrow_exception(outage_error_ = std::make_exception_ptr(Error(
-                               Disposition::retry, "the request was not sent, because other requests have failed")));
-  }
-  reaching_.insert(provider);
-  try {
-    request();
-    reaching_.erase(provider);
-  } catch (...) {
-    reaching_.erase(provider);
-    if (stop_ || run_.database.has_failed()) throw;
-    if (const auto thrown = classify_thrown();
-        thrown == Thrown::park || thrown == Thrown::not_yet || is_retry_after()) {
-      outages.note_answer(provider, job(), run_.now);
-    } else {
-      outage_ = outages.note_failure(provider, job(), run_.now);
-      outage_error_ = std::current_exception();
-    }
-    throw;
-  }
-  outages.note_answer(provider, job(), run_.now);
 }
 
 CallDecision StepCalls::decide(const std::string& request, ResendWindow resend_within) {
@@ -345,6 +312,12 @@ void StepCalls::list_after_caught_error(std::span<const contract::EventType* con
         undoes ? is_done && run_.part.steps_obey_rules() && errors_.contains(i) && !call.has_answer()
                : refuses && is_own(call) && call.stands())
       run_.journal.undecided.insert(i);
+}
+
+bool StepCalls::is_retry_after() try { throw; } catch (const RetryAfter&) {
+  return true;
+} catch (...) {
+  return false;
 }
 
 StepCalls::Thrown StepCalls::classify_thrown() try { throw; } catch (const Unknown&) {

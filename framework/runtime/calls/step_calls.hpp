@@ -40,6 +40,9 @@ class StepCalls {
   /// Within the function of a call or a read: runs `request`, unless the provider is away. Its temporary failures count
   /// towards an outage.
   void reach_provider(const std::string& provider, const std::function<void()>& request);
+  /// Before a call that is never sent again: throws now if the provider is away. Once its start has committed, a crash
+  /// would lose a call that has only waited.
+  void admit_before_start(const std::string& provider, std::string_view request);
   [[nodiscard]] UnreversedCalls& unreversed() { return unreversed_; }
   [[nodiscard]] bool is_within_call() const { return current_.has_value(); }
   /// Within a call's function: an earlier sending of this call may have been applied.
@@ -57,6 +60,9 @@ class StepCalls {
   using Index = std::optional<std::size_t>;  ///< into records_
 
   [[nodiscard]] static Thrown classify_thrown();
+  [[nodiscard]] static bool is_retry_after();
+  /// Throws if the provider is away.
+  void admit(const std::string& provider);
   [[nodiscard]] static std::string stored_request(std::string_view request);
   [[nodiscard]] const std::string& job() const;
   /// What makes this run's calls differ from those of the step's other runs in the saga.
@@ -96,6 +102,7 @@ class StepCalls {
   std::exception_ptr stop_;
   UnreversedCalls unreversed_;
   std::set<std::string> reaching_;   ///< a request within an admitted one must not wait for a probe of its own
+  std::string admitted_;             ///< the provider of the next request, after admit_before_start()
   std::exception_ptr outage_error_;  ///< the last error that was due to an outage
   std::optional<Outages::Wait> outage_;
 };

@@ -16,7 +16,7 @@ class UnreversedCalls {
   void note_answer(std::size_t call, detail::CallEffect effect) {
     ends_with_decline_ = effect == detail::CallEffect::nothing_to_reverse;
     if (!ends_with_decline_) calls_.push_back(call);
-    applied_ += effect == detail::CallEffect::applied ? 1 : 0;
+    if (!ends_with_decline_) is_last_applied_ = effect == detail::CallEffect::applied;
     was_denied_ = false;
     statements_.clear();
   }
@@ -26,17 +26,16 @@ class UnreversedCalls {
   /// A statement has failed, or a resource was not free.
   void note_denial() { was_denied_ = true; }
 
-  /// An answer that no judge has seen may be a decline, and the last of several calls may have reversed the others.
-  /// Those calls count only if the database may have caused the refusal afterwards.
+  /// An answer that no judge has seen may be a decline, or the reversal of the calls before it. If one of those is the
+  /// last, the calls count only if the database may have caused the refusal afterwards.
   [[nodiscard]] std::vector<std::size_t> after_refusal() const {
-    const bool is_certain = calls_.size() == 1 && applied_ == 1;
     const bool follows_database = was_denied_ || std::ranges::any_of(statements_, asks_for_rows);
-    return is_certain || (follows_database && !ends_with_decline_) ? calls_ : std::vector<std::size_t>();
+    return is_last_applied_ || (follows_database && !ends_with_decline_) ? calls_ : std::vector<std::size_t>();
   }
 
  private:
   std::vector<std::size_t> calls_;
-  std::size_t applied_ = 0;  ///< of those, according to a judge
+  bool is_last_applied_ = false;  ///< of those, according to a judge
   bool ends_with_decline_ = false;
   bool was_denied_ = false;              ///< since the last call
   std::vector<std::string> statements_;  ///< since the last call

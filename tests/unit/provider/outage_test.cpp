@@ -1,4 +1,5 @@
 // A provider that fails every request, on virtual time.
+#include "quadrille/testing/provider.hpp"
 #include "unit/provider/shop.hpp"
 
 namespace billed {
@@ -44,6 +45,26 @@ TEST_F(ProviderOutage, CostsNoOrderAndFewRequests) {
   shop.world.advance(1min);
   EXPECT_EQ(shop.count<OrderCompleted>(), orders);
   EXPECT_THAT(shop.away(), IsEmpty());
+}
+
+TEST_F(ProviderOutage, AWaitingMailIsNotRecordedAsSent) {
+  for (int i = 0; i < 3; ++i) shop.place(std::to_string(i));
+  shop.world.advance(1min);
+  shop.place("takes the probe");
+  quadrille::testing::FakeProvider fake;
+  fake.sends("/mails");
+  const Provider mail{"bank", {.at_most_once = true}};
+  payment.charging = [&, charge = payment.charging](const OrderPlaced& order, Step& step) -> ChargeResult {
+    if (order.order_id() != "mail") return charge(order, step);
+    mail.post(step, "/mails");
+    return charged_as(order);
+  };
+  shop.place("mail");
+  EXPECT_THAT(shop.store().begin()->calls().of_saga(shop.world.recorded().back().saga_id, "", ""), IsEmpty());
+  is_away = false;
+  shop.world.advance(1min);
+  EXPECT_EQ(shop.count<OrderCompleted>(), 5);
+  EXPECT_EQ(fake.ledger().size(), 1U);
 }
 
 TEST_F(ProviderOutage, ASingleOrderWaitsToo) {
