@@ -26,6 +26,13 @@ MessagePtr repeated_refusal(const contract::Step& step, const history::Ruling& r
   return outcome;
 }
 
+bool lets_clients_cancel(const google::protobuf::FileDescriptor& contract) {
+  for (int service = 0; service < contract.service_count(); ++service)
+    for (int rpc = 0; rpc < contract.service(service)->method_count(); ++rpc)
+      if (contract.service(service)->method(rpc)->options().GetExtension(v1::step).cancels()) return true;
+  return false;
+}
+
 }  // namespace
 
 MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigger, Step& step,
@@ -110,6 +117,8 @@ MessagePtr StepRunner::pass_on(const detail::StepEntry& entry, const Message& tr
 
 std::string StepRunner::cancel_reason(const Message& trigger, std::string_view usual) const {
   auto reason = Scope::of(run_.cause.traceparent).operator_reason();
+  // Clients may see the end event. Only an author who lets them cancel expects other people's words in it.
+  if (!lets_clients_cancel(*run_.part.participant().contract().file())) reason = reason.substr(0, reason.find(':'));
   if (const auto* field = trigger.GetDescriptor()->FindFieldByName("reason");
       run_.step.cancels && field != nullptr && contract::can_be_key(*field))
     reason = to_text(string_field(trigger, "reason"));
@@ -212,7 +221,8 @@ std::string StepRunner::review(std::span<Message* const> events) {
   for (const auto* event : events) types.push_back(&run_.part.event_type(std::string(event->GetTypeName())));
   for (const auto& key : calls_.step_emits(types))
     log(detail::LogLevel::warn, "the step refuses after its call " + key +
-                                    ", which nothing reverses; `quadrille calls list` shows it until it is dismissed");
+                                    "; `quadrille calls list` shows it until it is dismissed. If nothing is left to "
+                                    "reverse, call step.needs_no_reversal() before the refusal");
   return older_ || (admission_.is_forbidden() && !events.empty()) ? older_run().review(events) : "";
 }
 

@@ -79,6 +79,15 @@ TEST_F(LostMoney, ADeclinedSecondChargeListsTheFirst) {
             1U);
 }
 
+TEST_F(LostMoney, ARefusalAfterTwoChargesListsBoth) {
+  fake.sends("/second");
+  EXPECT_EQ(listed_after_refusal([&](Step& step) {
+              charge_at(judged, step);
+              judged.post(step, "/second");
+            }),
+            2U);
+}
+
 TEST_F(LostMoney, OrdinaryRefusalsListNothing) {
   fake.sends("/customers");
   EXPECT_EQ(
@@ -93,6 +102,7 @@ TEST_F(LostMoney, OrdinaryRefusalsListNothing) {
               const auto id = charge_at(judged, step);
               miss_a_coupon(step);
               judged.post(step, "/refunds", {{"charge", id}});
+              step.needs_no_reversal();
             }),
             0U);
   EXPECT_EQ(listed_after_refusal([&](Step& step) {
@@ -124,6 +134,21 @@ TEST_F(LostMoney, AChargeWithoutAnEventStopsItsCompensationUntilItIsDismissed) {
   EXPECT_TRUE(shop.acts().settle_call(key, std::nullopt));
   shop.world.advance(1min);
   EXPECT_EQ(shop.count<OrderCancelled>(), 1);
+}
+
+using OperatorsCancellation = LostMoney;
+
+TEST_F(OperatorsCancellation, KeepsItsWhyFromTheClientsOfASagaWithoutCancel) {
+  payment.charging = [](const OrderPlaced&, Step& step) -> ChargeResult { return step.already_recorded(); };
+  shop.place("1");
+  ASSERT_TRUE(shop.acts("order").fire_timer(shop.world.recorded().front().saga_id, "Expire", "cancel"));
+  shop.world.advance(1min);
+  const auto events = shop.world.recorded();
+  const auto end = std::ranges::find(events, OrderCancelled::descriptor()->full_name(), &quadrille::Event::type);
+  ASSERT_NE(end, events.end());
+  OrderCancelled cancelled;
+  ASSERT_TRUE(cancelled.ParseFromString(end->payload));
+  EXPECT_EQ(cancelled.reason(), "cancelled by an operator");
 }
 
 TEST_F(LostMoney, ADiscardedChargeStopsItsCompensation) {

@@ -35,8 +35,11 @@ class BilledShop {
   auto away() {
     return quadrille::runtime::away_providers(*store().begin(), "payment", paying_.part.outages(), world.clock().now());
   }
-  quadrille::runtime::Acts acts() {
-    return {store(), world.clock(), {"payment", paying_.part.fingerprint()}, {"the test", "a test"}};
+  quadrille::runtime::Acts acts(const std::string& participant = "payment") {
+    return {world.actor(participant).store,
+            world.clock(),
+            {participant, paying_.part.fingerprint()},
+            {"the test", "a test"}};
   }
   quadrille::Store& store() { return world.actor("payment").store; }
 

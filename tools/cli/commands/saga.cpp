@@ -201,7 +201,7 @@ void add_saga(CLI::App& app, int& exit_code) {
           "Discard a saga's parked messages. Their steps never run, and blocked messages proceed.");
   add_act(*command, options, exit_code, "cancel",
           "Request cancellation of a saga. Fires the timer that asks the pivot's owner to cancel. Refused once the "
-          "pivot has decided. --why becomes the reason of the saga's end event, which clients may see.");
+          "pivot has decided. If the saga has the option `cancel`, --why goes into its end event, which clients may see.");
   add_act(*command, options, exit_code, "resolve",
           "Record that a STUCK saga was finished outside the system. Its timers are cancelled, and no step "
           "runs. Refused while the saga has a parked message.");
