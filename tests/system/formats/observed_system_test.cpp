@@ -38,6 +38,7 @@ TEST_F(ObservedSystem, SubjectsAndFiltersGiveTheEdgesWithoutHeaders) {
   start();
   stream("JOBS", {{"subjects", json::array({"jobs.*"})}, {"retention", "workqueue"}});
   consumer("JOBS", "resizer", "jobs.resize");
+  expect_answer(tool({"graph", url(), "--view", "saga"}), 2, {"the handled messages of JOBS", "replay --follow"});
   stream_of("RIDES", "rides.>");
   consumer("RIDES", "fares", "rides.*.ended");
   for (const auto* subject : {"rides.1.ended", "rides.2.ended", "rides.2.started"}) ask({subject, {}, "x"});
@@ -105,12 +106,13 @@ TEST_F(PlainShop, SagaIsDrawnFromTheMessagesAndReplayOpensItsExample) {
 
 TEST_F(PlainShop, SendersAreGuessedAndTheGuessesCanBeCorrected) {
   EXPECT_EQ(edges_of({url()}),
-            (Edges{"stream SHOP>payment shop.placed", "stream SHOP>stock shop.placed", "stock>? shop.stock.reserved",
-                   "payment>dunning payments.declined", "dunning>payment shop.retried",
-                   "payment>courier payments.taken", "courier>? shop.sent"}));
+            (Edges{"stream SHOP>payment shop.placed", "stream SHOP>stock shop.placed", "stock?>? shop.stock.reserved",
+                   "payment?>dunning payments.declined", "dunning?>payment shop.retried",
+                   "payment?>courier payments.taken", "courier?>? shop.sent"}));
   EXPECT_THAT(picture(url()), testing::AllOf(HasSubstr("edge assumed"), HasSubstr("dashed line is a guess")));
-  expect_answer(tool({"check", url()}), 1,
-                {"error QDR304: the sender of shop.placed in stream SHOP is unknown", "QDR142",
+  expect_answer(tool({"check", url()}), 0);
+  expect_answer(tool({"check", url(), "--strict"}), 1,
+                {"warning QDR304: the sender of shop.placed in stream SHOP is unknown", "QDR142",
                  "warning QDR304: it is a guess that dunning sends shop.retried: it consumes payments.declined"});
   expect_answer(tool({"export", url(), "--format", "asyncapi", "-o", at("saved")}), 0);
   EXPECT_THAT(picture(at("saved")), HasSubstr("edge assumed"));
@@ -119,6 +121,37 @@ TEST_F(PlainShop, SendersAreGuessedAndTheGuessesCanBeCorrected) {
           replaced(content(file), {{"x-quadrille-guess", "summary"}, {"stream SHOP", "till"}}));
   EXPECT_THAT(picture(at("corrected")), Not(HasSubstr("edge assumed")));
   EXPECT_THAT(tool({"check", at("corrected")}).output, Not(HasSubstr("QDR304")));
+}
+
+TEST_F(ObservedSystem, ListenerIsNoSenderAndAMessageFromOutsideFollowsItsSendersLast) {
+  start();
+  stream_of("APP", "app.>");
+  consumer("APP", "mail", "app.loan.opened");
+  consumer("APP", "loan", "app.fine.paid");
+  consumer("APP", "statistics", "app.mail.sent");
+  for (const auto* loan : {"l-1", "l-2", "l-3"})
+    for (const auto* subject : {"app.loan.opened", "app.mail.sent", "app.loan.closed"})
+      ask({subject, {}, json{{"loan_id", loan}}.dump()});
+  EXPECT_THAT(edges_of({url()}), testing::IsSupersetOf({"loan?>mail app.loan.opened", "mail?>statistics app.mail.sent",
+                                                        "loan?>? app.loan.closed"}));
+  EXPECT_THAT(tool({"graph", url(), "--view", "saga"}).output,
+              testing::ContainsRegex("app.loan.opened +app.loan.closed +3 "));
+}
+
+TEST_F(ObservedSystem, ConsumersOfOneServiceStayTogether) {
+  start();
+  for (const std::string name : {"north", "south", "east"}) {
+    stream_of(name, name + ".*");
+    event(name + ".sold", "till", "Sold-" + name, name);
+  }
+  consumer("north", "audit-north");
+  consumer("south", "audit-south");
+  consumer("east", "audit-write-everything");
+  consumer("north", "depot-north");
+  consumer("south", "depot-north");
+  consumer("east", "depot-east");
+  EXPECT_EQ(edges_of({url()}), (Edges{"till>audit Sold-north", "till>audit Sold-south", "till>audit Sold-east",
+                                      "till>depot Sold-north", "till>depot Sold-south", "till>depot Sold-east"}));
 }
 
 TEST_F(ObservedSystem, WildcardsInventNoReceiver) {
@@ -165,8 +198,9 @@ TEST_F(ObservedSystem, NeedsOnlyPermissionsToReadAndNamesTheMissingOnes) {
   EXPECT_EQ(edges_of({url("reader:hidden@")}), shop_edges_);
   for (int i = 0; i < 60; ++i) event("goods.counted", "stock", "Counted", "c");
   EXPECT_EQ(occurrences(tool({"replay", "--nats-url", url("reader:hidden@")}).output, "Counted"), 60);
-  const auto answer = tool({"check", url("lister:hidden@")});
-  expect_answer(answer, 1, {"left out the messages of 3 streams", "$JS.API.STREAM.MSG.GET.*", "error QDR302: MONEY"});
+  const auto answer = tool({"check", url("lister:hidden@"), "--strict"});
+  expect_answer(answer, 1, {"left out the messages of 3 streams", "$JS.API.STREAM.MSG.GET.*", "warning QDR302: MONEY"});
+  expect_answer(tool({"check", url("lister:hidden@")}), 0);
   expect_answer(tool({"graph", url("lister:hidden@"), "--view", "saga"}), 2, {"cannot read stream"});
   EXPECT_THAT(answer.output + tool({"check", url("reader:hidden@")}).output, Not(HasSubstr("hidden")));
 }

@@ -131,7 +131,8 @@ TEST_F(Catalog, EmptyCatalogIsNamedAndOtherSitesAreNoCatalog) {
   expect_answer(tool({"graph", at("")}), 2, {"the catalog has no page"});
   document("a.yaml", "a", "M");
   expect_answer(tool({"graph", at("")}), 0, {"left out 1 catalog"});
-  expect_answer(tool({"check", at("")}), 1, {"eventcatalog.config.js: error QDR302"});
+  expect_answer(tool({"check", at("")}), 0);
+  expect_answer(tool({"check", at(""), "--strict"}), 1, {"eventcatalog.config.js: warning QDR302"});
   std::filesystem::remove_all(at("site"));
   write("docs/services/Cleaning/index.md", "---\ntitle: Cleaning\n---\n");
   EXPECT_THAT(picture(at("")), Not(HasSubstr("Cleaning")));

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 #include <random>
+#include <set>
 
 namespace quadrille::observe {
 namespace {
@@ -15,7 +16,8 @@ using std::chrono::microseconds;
 class RandomFlow {
  public:
   explicit RandomFlow(unsigned seed) : random_(seed) {
-    for (const int depth : {0, 2, 0, 2}) parts_.push_back(block(depth, false));
+    if (seed % 3 == 0) next_kinds_ = {5, 4};  // a side branch in a loop, which chance rarely gives
+    for (const int depth : {0, 2, 0, 2}) parts_.push_back(block(depth));
   }
 
   SagaRun play(int number) {
@@ -39,7 +41,7 @@ class RandomFlow {
   double fraction() { return static_cast<double>(random_()) / static_cast<double>(std::mt19937::max()); }
 
   Block message() {
-    return [this, type = types++, speed = 1000 * (1 + fraction())](const Messages& causes) {
+    return [this, type = types++, speed = 1000 * std::exp(3 * fraction())](const Messages& causes) {
       TimePoint at{};
       for (const auto& cause : causes) at = std::max(at, cause.at);
       for (const auto& cause : causes) {
@@ -52,11 +54,18 @@ class RandomFlow {
     };
   }
 
-  Block block(int depth, bool in_loop) {
-    const auto kind = depth == 0 ? 0 : random_() % (in_loop ? 5 : 6);
+  unsigned next_kind() {
+    if (next_kinds_.empty()) return static_cast<unsigned>(random_() % 6);
+    const auto kind = next_kinds_.back();
+    next_kinds_.pop_back();
+    return kind;
+  }
+
+  Block block(int depth) {
+    const auto kind = depth == 0 ? 0 : next_kind();
     const auto head = message();
     if (kind == 0) return head;
-    const auto one = block(depth - 1, in_loop || kind == 4);
+    const auto one = block(depth - 1);
     if (kind == 1) return [=](const Messages& causes) { return one(head(causes)); };
     if (kind == 5)
       return [=](const Messages& causes) {
@@ -64,7 +73,7 @@ class RandomFlow {
         one(fork);
         return fork;
       };
-    const auto other = block(kind == 4 ? 0 : depth - 1, in_loop);
+    const auto other = block(kind == 4 ? 0 : depth - 1);
     if (kind == 2) return [=, this](const Messages& causes) { return (fraction() < 0.65 ? one : other)(head(causes)); };
     const auto tail = message();
     if (kind == 3)
@@ -82,6 +91,7 @@ class RandomFlow {
   }
 
   std::mt19937 random_;
+  std::vector<unsigned> next_kinds_;  ///< the last comes first
   std::vector<Block> parts_;
   SagaRun run_;
 };
@@ -162,7 +172,9 @@ TEST(MinedSagas, AFastBranchIsNoCauseOfASlowOne) {
 TEST(MinedSagas, CausationIdsAndConsumersOutweighTheOrder) {
   auto run = run_of("abc");
   EXPECT_EQ(links_of(mine_runs({run}, {3, {}})), "ab1! bc1! ");
-  EXPECT_EQ(links_of(mine_runs({run}, {3, {}, {{0, 2}}})), "ab1! ac1! ");
+  EXPECT_EQ(links_of(mine_runs({run}, {3, {}, {{{0, 2}, Evidence::sent}}})), "ab1! ac1! ");
+  EXPECT_EQ(links_of(mine_runs({run}, {3, {}, {{{0, 2}, Evidence::consumed}, {{1, 2}, Evidence::sent}}})),
+            "ab1! ac1! ");
   run.messages[0].id = run.messages[2].cause = hash_of_id("first");
   EXPECT_EQ(links_of(mine_runs({run}, {3, {}})), "ab1! ac1! ");
 }

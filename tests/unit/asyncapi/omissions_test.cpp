@@ -76,7 +76,7 @@ TEST_F(Omissions, InputThatCannotBeOpenedDoesNotPass) {
   std::filesystem::create_directory_symlink(root() / "tests/unit/asyncapi/samples", at("linked"));
   expect_answer(tool({"check", at(""), "--strict"}), 1, {"linked: warning QDR302"});
   std::filesystem::create_symlink(at("gone"), at("c.yaml"));
-  expect_answer(tool({"check", at("")}), 1, {"c.yaml: error QDR302"});
+  expect_answer(tool({"check", at(""), "--strict"}), 1, {"c.yaml: warning QDR302"});
 }
 
 TEST_F(Omissions, LimitsHoldForAllFilesTogether) {

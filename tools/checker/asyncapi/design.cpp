@@ -76,7 +76,7 @@ class DesignBuilder {
           design_.assumed.erase({events_[sender].front(), system_.messages[receiver].service});
   }
 
-  /// No rule about cycles can see through an unknown sender, so it must not pass.
+  /// No rule about cycles can see through an unknown sender, so it must not pass a strict check.
   void mark_unproven_senders() {
     std::map<std::string, std::vector<const Message*>> unknown;
     for (std::size_t id = 0; id < system_.messages.size(); ++id) {
@@ -84,6 +84,7 @@ class DesignBuilder {
       if (message.sent && message.observed && message.service.starts_with(unknown_sender_prefix))
         unknown[message.service].push_back(&message);
       if (message.guess.empty()) continue;
+      design_.guessed.emplace(events_[id].front(), message.service);
       for (const auto receiver : connections_.receivers[id])
         design_.assumed.emplace(events_[id].front(), system_.messages[receiver].service);
       design_.notices.push_back(
@@ -102,7 +103,7 @@ class DesignBuilder {
       for (const auto* message : messages) names.push_back(message->label());
       design_.notices.push_back(
           {unproven_sender,
-           checker::Severity::error,
+           checker::Severity::warning,
            messages.front()->location,
            "the sender of " + some_of(names, 200) + " in " + stream +
                " is unknown, so cycles through it are not checked",

@@ -24,6 +24,8 @@ struct Design {
   std::vector<checker::Finding> notices;         ///< what was skipped or assumed
   /// The event name and the receiving service of each connection that the documents do not prove.
   std::set<std::pair<std::string, std::string>> assumed;
+  /// The event name and the sending service of each guess.
+  std::set<std::pair<std::string, std::string>> guessed;
 };
 
 struct System;

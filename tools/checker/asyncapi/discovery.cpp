@@ -152,8 +152,11 @@ class InputFinder {
     for (const auto& link : listing.outside_links)
       skip(link, checker::Severity::warning, "this link to a folder is not followed", "pass that folder too");
     for (const auto& path : listing.unreadable)
-      skip(path, checker::Severity::error, "this is skipped, because it cannot be opened",
-           "give this user permission to read it, or repair the link");
+      if (std::error_code ignored; fs::is_regular_file(path, ignored))
+        skip(path, checker::Severity::error, "this file cannot be opened", "give this user permission to read it");
+      else
+        skip(path, checker::Severity::warning, "this is skipped, because it cannot be opened",
+             "give this user permission to read it, or repair the link");
     return has_input;
   }
 

@@ -23,7 +23,7 @@ Design finish_design(System& system, const Documents& documents) {
 void report_unread(const Account& account, const std::string& file, const std::string& hint, Design& design) {
   for (const auto& name : account.unread)
     design.notices.push_back({skipped_file,
-                              checker::Severity::error,
+                              checker::Severity::warning,
                               {file.empty() ? name : file},
                               name + " could not be read completely",
                               hint,

@@ -211,7 +211,7 @@ void add_check(CLI::App& app, int& exit_code) {
   command->add_option(
       "-o,--output", options->output,
       "File to write, whose extension selects the format unless --format is given; default: standard output");
-  command->add_flag("--strict", options->strict, "Fail on warnings too");
+  command->add_flag("--strict", options->strict, "Fail on warnings too, such as unread input and unknown senders");
   command->add_flag("--metrics", options->metrics, "Also print the metrics of each saga; json always includes them");
   command->add_option("--cache")->description("Has no effect; accepted for existing scripts")->type_name("TEXT");
   command

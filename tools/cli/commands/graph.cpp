@@ -44,6 +44,7 @@ struct GraphInput {
   std::map<std::string, std::string> protocols = {};
   std::vector<std::string> caption = {};
   std::string name = {};  ///< of the system
+  std::set<std::pair<std::string, std::string>> guessed = {};  ///< see asyncapi::Design
 };
 
 bool is_binary_format(const std::string& format) { return format == "png" || format == "pdf"; }
@@ -76,11 +77,15 @@ std::string everything(const checker::Graph& graph, const std::vector<checker::S
   return report::as_html(input);
 }
 
-std::string connections_text(const graph::Drawing& drawing) {
+/// A guessed sender has a question mark.
+std::string connections_text(const graph::Drawing& drawing, const contract::Model& model, const GraphInput& source) {
+  std::set<std::pair<std::string, std::string>> guessed;
+  for (const auto& [event, sender] : source.guessed) guessed.emplace(model.find_event(event)->short_name, sender);
   std::vector<std::vector<std::string>> rows{{"FROM", "TO", "EVENT"}};
   for (const auto& edge : drawing.edges) {
     if (edge.labels.empty()) rows.push_back({edge.from, edge.to, ""});
-    for (const auto& event : edge.labels) rows.push_back({edge.from, edge.to, event});
+    for (const auto& event : edge.labels)
+      rows.push_back({edge.from + (guessed.contains({event, edge.from}) ? "?" : ""), edge.to, event});
   }
   return terminal::table(rows);
 }
@@ -127,7 +132,7 @@ std::string picture(const GraphOptions& options, const checker::Graph& graph, co
     if (graph::is_overview(drawing)) drawing.title = source.name + ": " + drawing.title;
     if (drawing.title == "services") drawing.title = source.name;
   }
-  return format == "text" ? connections_text(drawing) : diagram(options, std::move(drawing));
+  return format == "text" ? connections_text(drawing, graph.model(), source) : diagram(options, std::move(drawing));
 }
 
 /// A drawing of some participants looks complete: tells who is missing.
@@ -201,7 +206,7 @@ int run(const GraphOptions& options) {
     std::cerr << checker::as_text(asyncapi::gaps_in_design(*design), false);
     const auto check = [&](const checker::Graph&) { return asyncapi::check_design(*design); };
     const graph::ViewOptions views{true, design->domains, options.group_by, design->assumed};
-    write_picture(options, design->model, {check, design->comments, views, design->protocols, caption, design->name});
+    write_picture(options, design->model, {check, design->comments, views, design->protocols, caption, design->name, design->guessed});
     return 0;
   }
   const auto contracts = options.contracts.load();

@@ -156,6 +156,14 @@ std::string mined_text(const observe::MinedSaga& saga, const std::vector<std::st
   return terminal::table(rows);
 }
 
+/// A sentence about the streams that remove a message once it is handled, or empty.
+std::string missing_in_queues(const observe::Facts& facts) {
+  std::vector<std::string> queues;
+  for (const auto& stream : facts.streams)
+    if (stream.removes_handled) queues.push_back(stream.name);
+  return queues.empty() ? "" : "Missing: the handled messages of " + asyncapi::some_of(queues, 50) + ".";
+}
+
 /// The lines about what the numbers leave out.
 std::vector<std::string> gaps_in_saga(const observe::MinedSaga& saga, const observe::Facts& facts, std::size_t too_long,
                                       std::size_t without_key) {
@@ -166,10 +174,7 @@ std::vector<std::string> gaps_in_saga(const observe::MinedSaga& saga, const obse
   std::vector<std::string> lines;
   if (!parts.empty()) lines.push_back("Left out: " + asyncapi::some_of(parts, SIZE_MAX) + ".");
   if (saga.open > 0) lines.push_back(count_of(saga.open, "saga") + " may still go on.");
-  std::vector<std::string> queues;
-  for (const auto& stream : facts.streams)
-    if (stream.removes_handled) queues.push_back(stream.name);
-  if (!queues.empty()) lines.push_back("Missing: the handled messages of " + asyncapi::some_of(queues, 50) + ".");
+  if (const auto missing = missing_in_queues(facts); !missing.empty()) lines.push_back(missing);
   return lines;
 }
 
@@ -185,10 +190,12 @@ ObservedSaga observe_saga(const jetstream::JetStreamSettings& server, const arch
         "cannot read stream " + facts.unsampled.front() +
         "; check that it is online, and allow this NATS user to publish to $JS.API.STREAM.MSG.GET.*");
   if (correlation.empty()) correlation = flows.correlation;
-  if (correlation.empty())
+  if (const auto missing = missing_in_queues(facts); correlation.empty())
     throw std::runtime_error(
-        "--view saga: found no id that messages of different types share; name its header or JSON member with "
-        "--correlate");
+        "--view saga: found no id that stored messages of different types share; name its header or JSON member with "
+        "--correlate" +
+        (missing.empty() ? ""
+                         : ". " + missing + " Those streams remove them; `quadrille replay --follow` shows new ones."));
   SagaMessages messages(flows, correlation);
   std::set<std::string> streams;  // with a message of a saga
   std::size_t read = 0;
@@ -212,7 +219,7 @@ ObservedSaga observe_saga(const jetstream::JetStreamSettings& server, const arch
     if (streams.contains(stream.name) && !stream.removes_handled) from = std::max(from, stream.stored_since);
   const auto& types = messages.types;
   const auto each = [&](const auto& take) { messages.each(take); };
-  const auto saga = observe::mine_saga({types.size(), each, observe::consumed_pairs(flows, types), from, until});
+  const auto saga = observe::mine_saga({types.size(), each, observe::evidence_of_senders(flows, types), from, until});
   const auto gaps = gaps_in_saga(saga, facts, messages.too_long, without_key);
   if (saga.runs == 0)
     throw std::runtime_error("--view saga: found no saga by " + correlation + " in " + count_of(read, "message") +

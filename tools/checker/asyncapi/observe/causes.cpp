@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
-#include <map>
+#include <set>
 #include <utility>
 
 namespace quadrille::observe {
@@ -41,9 +41,10 @@ class Timing {
 
 }  // namespace
 
-CauseFinder::CauseFinder(std::span<const SagaRun> examples, std::size_t types, const std::set<TypePair>& consumed)
+CauseFinder::CauseFinder(std::span<const SagaRun> examples, std::size_t types,
+                         const std::map<TypePair, Evidence>& evidence)
     : types_(types), relations_(types * types), occurrences_(types), starts_(types), longest_waits_(types) {
-  for (const auto& [earlier, later] : consumed) relations_[place_of(earlier, later)].consumed = true;
+  for (const auto& [pair, kind] : evidence) relations_[place_of(pair.first, pair.second)].evidence = kind;
   std::vector<std::size_t> beginning(types);
   std::vector<std::size_t> containing(types);
   for (const auto& run : examples) {
@@ -56,10 +57,7 @@ CauseFinder::CauseFinder(std::span<const SagaRun> examples, std::size_t types, c
   for (const auto& run : examples)
     if (begins_normally(run)) runs.push_back(&run);
   for (const auto* run : runs) note_order(*run);
-  for (std::size_t one = 0; one < types; ++one)
-    for (std::size_t other = 0; other < types; ++other)
-      relations_[place_of(one, other)].side_by_side =
-          relations_[place_of(one, other)].precedes && relations_[place_of(other, one)].precedes;
+  separate_by_order();
   // Each round can uncover the next message of a parallel branch.
   constexpr int max_rounds = 12;
   count_triggers(runs);
@@ -83,9 +81,15 @@ void CauseFinder::note_order(const SagaRun& run) {
     path.erase(round, path.end());
   };
   std::map<std::size_t, std::size_t> latest;
+  std::vector<std::ptrdiff_t> counts(types_);
   for (std::size_t place = 0; place < run.messages.size(); ++place) {
     const auto type = run.messages[place].type;
     ++occurrences_[type];
+    ++counts[type];
+    for (std::size_t other = 0; other < types_; ++other) {
+      auto& lead = relations_[place_of(type, other)].lead;
+      lead = std::max(lead, counts[type] - counts[other]);
+    }
     if (const auto previous = latest.find(type); previous != latest.end()) {
       cut_from(previous->second + 1);
       std::erase(path, previous->second);
@@ -95,17 +99,39 @@ void CauseFinder::note_order(const SagaRun& run) {
   cut_from(0);
 }
 
-/// The earlier messages that can have caused one, latest first. A causation id or a consumer narrows them down.
+/// Types that occur in both orders run side by side. A side branch in a loop shows in the counts instead: it comes once
+/// in each round, but the next round can begin without it. Neither it nor its effects then continue the loop.
+void CauseFinder::separate_by_order() {
+  for (std::size_t one = 0; one < types_; ++one)
+    for (std::size_t other = 0; other < types_; ++other) {
+      auto& known = relations_[place_of(one, other)];
+      const auto& reverse = relations_[place_of(other, one)];
+      known.side_by_side |= known.precedes && reverse.precedes;
+      // A few sagas may still wait for their last message.
+      known.lags = known.lead > 1 && reverse.lead == 0 && 20 * occurrences_[other] >= 19 * occurrences_[one];
+      for (std::size_t effect = 0; known.lags && effect < types_; ++effect)
+        if (relations_[place_of(effect, other)].lead == 0)
+          relations_[place_of(effect, one)].side_by_side = relations_[place_of(effect, other)].side_by_side = true;
+    }
+}
+
+/// The earlier messages that can have caused one, latest first. Only those with the strongest evidence count.
 std::vector<std::size_t> CauseFinder::candidates(const SagaRun& run, std::size_t place) const {
   const auto cause = run.messages[place].cause;
-  std::vector<std::size_t> all;
-  std::vector<std::size_t> consumed;
+  const auto round_of = [&](std::size_t at) {
+    return std::ranges::count(std::span(run.messages).first(at), run.messages[at].type, &Occurrence::type);
+  };
+  std::vector<std::size_t> found;
+  auto strongest = Evidence::none;
   for (auto earlier = place; earlier-- > 0;) {
     if (cause != 0 && run.messages[earlier].id == cause) return {earlier};
     const auto& known = relation(run, earlier, place);
-    if (!known.side_by_side) (known.consumed ? consumed : all).push_back(earlier);
+    if (known.side_by_side || known.evidence < strongest) continue;
+    if (known.lags && round_of(earlier) > round_of(place)) continue;
+    if (std::exchange(strongest, known.evidence) < known.evidence) found.clear();
+    found.push_back(earlier);
   }
-  return consumed.empty() ? all : consumed;
+  return found;
 }
 
 void CauseFinder::count_triggers(const Runs& runs) {
@@ -158,7 +184,7 @@ bool CauseFinder::separate_coincidences(const Runs& runs) {
   for (const auto& [pair, count] : explained) {
     auto& known = relations_[place_of(pair.first, pair.second)];
     const bool is_rare = 10 * known.triggers < occurrences_[pair.first] && 10 * count >= 9 * known.triggers;
-    if (is_rare && !known.consumed && (is_parallel[pair.first] || is_parallel[pair.second]))
+    if (is_rare && known.evidence != Evidence::consumed && (is_parallel[pair.first] || is_parallel[pair.second]))
       has_found = known.side_by_side = true;
   }
   return has_found;

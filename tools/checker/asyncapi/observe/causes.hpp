@@ -2,7 +2,7 @@
 
 #include "core/clock.hpp"
 
-#include <set>
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -30,11 +30,13 @@ struct SagaRun {
 /// An earlier and a later type.
 using TypePair = std::pair<std::size_t, std::size_t>;
 
+/// What the sender of the later type has to do with the earlier type. A higher value is stronger evidence of a cause.
+enum class Evidence { none, sent, consumed };
+
 /// Learns from examples which types run side by side, and so which earlier message has led to a later one.
 class CauseFinder {
  public:
-  /// `consumed` has the pairs in which the later type's sender is known to consume the earlier type.
-  CauseFinder(std::span<const SagaRun> examples, std::size_t types, const std::set<TypePair>& consumed);
+  CauseFinder(std::span<const SagaRun> examples, std::size_t types, const std::map<TypePair, Evidence>& evidence);
 
   /// False for a run whose beginning seems to be missing.
   [[nodiscard]] bool begins_normally(const SagaRun& run) const { return starts_[run.messages.front().type]; }
@@ -45,9 +47,11 @@ class CauseFinder {
 
  private:
   struct Relation {
-    bool consumed = false;
+    Evidence evidence = Evidence::none;
     bool precedes = false;      ///< in some example, within one round of a loop
     bool side_by_side = false;  ///< the earlier type does not cause the later one
+    std::ptrdiff_t lead = 0;    ///< the most by which the earlier type has come more often, at any point of an example
+    bool lags = false;          ///< the later type comes once for each of the earlier, at times in a later round
     std::size_t triggers = 0;   ///< how often it is the latest cause
   };
   using Runs = std::vector<const SagaRun*>;
@@ -56,6 +60,7 @@ class CauseFinder {
   [[nodiscard]] const Relation& relation(const SagaRun& run, std::size_t earlier, std::size_t later) const;
   [[nodiscard]] std::vector<std::size_t> candidates(const SagaRun& run, std::size_t place) const;
   void note_order(const SagaRun& run);
+  void separate_by_order();
   void count_triggers(const Runs& runs);
   [[nodiscard]] bool separate_by_timing(const Runs& runs);
   [[nodiscard]] bool separate_coincidences(const Runs& runs);

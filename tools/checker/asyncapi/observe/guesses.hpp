@@ -1,5 +1,6 @@
 #pragma once
 
+#include "checker/asyncapi/observe/causes.hpp"
 #include "checker/asyncapi/observe/flows.hpp"
 
 namespace quadrille::observe {
@@ -8,8 +9,8 @@ namespace quadrille::observe {
 /// none, and the effects of received messages.
 void add_guesses(const std::vector<Sighting>& sightings, Flows& flows);
 
-/// The pairs in which the later type's sender consumes the earlier type. Both are places in `types`.
-[[nodiscard]] std::set<std::pair<std::size_t, std::size_t>> consumed_pairs(const Flows& flows,
-                                                                           const std::vector<std::string>& types);
+/// What the senders show about pairs of types, which are places in `types`.
+[[nodiscard]] std::map<TypePair, Evidence> evidence_of_senders(const Flows& flows,
+                                                               const std::vector<std::string>& types);
 
 }  // namespace quadrille::observe

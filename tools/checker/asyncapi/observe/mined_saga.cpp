@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <set>
 
 namespace quadrille::observe {
 namespace {
@@ -44,7 +45,7 @@ class Durations {
 class RunCounter {
  public:
   explicit RunCounter(const RunSource& source)
-      : source_(source), finder_(choose_examples(source), source.types, source.consumed) {}
+      : source_(source), finder_(choose_examples(source), source.types, source.evidence) {}
 
   void add(const SagaRun& run) {
     if (run.messages.front().at < source_.from || !finder_.begins_normally(run)) {

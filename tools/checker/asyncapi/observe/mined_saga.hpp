@@ -43,9 +43,9 @@ struct RunSource {
   std::size_t types = 0;
   /// Passes every run. It is called twice.
   std::function<void(const std::function<void(const SagaRun&)>&)> each;
-  std::set<TypePair> consumed = {};  ///< see CauseFinder
-  TimePoint from = {};               ///< earlier messages may be missing
-  TimePoint to = TimePoint::max();   ///< later ones are unknown
+  std::map<TypePair, Evidence> evidence = {};
+  TimePoint from = {};              ///< earlier messages may be missing
+  TimePoint to = TimePoint::max();  ///< later ones are unknown
 };
 
 [[nodiscard]] MinedSaga mine_saga(const RunSource& source);

@@ -34,13 +34,26 @@ std::vector<std::string> significant_words(const std::string& name) {
   return words;
 }
 
-/// The name of a consumer without the words for its stream and its filters.
-std::string core_name(const Stream& stream, const Durable& consumer) {
-  auto inputs = stream.name;
-  for (const auto& filter : consumer.filters) inputs += " " + filter;
-  std::string core;
-  for (const auto& word : own_words(consumer.name, inputs)) core += (core.empty() ? "" : "-") + word;
-  return core;
+/// The services that several consumers share, by consumer. Their names are equal, or begin alike, apart from the words
+/// for their streams and filters.
+std::map<std::string, std::string> shared_names(const Facts& facts) {
+  std::map<std::string, std::string> inputs;  // a consumer's name can occur in several streams
+  for (const auto& stream : facts.streams)
+    for (const auto& consumer : stream.consumers)
+      for (const auto& filter : consumer.filters) inputs[consumer.name] += " " + stream.name + " " + filter;
+  std::multiset<std::vector<std::string>> all;
+  for (const auto& [consumer, words] : inputs) all.insert(own_words(consumer, words));
+  std::map<std::string, std::string> services;
+  for (const auto& [consumer, words] : inputs) {
+    std::vector<std::string> start;
+    std::string name;
+    for (const auto& word : own_words(consumer, words)) {
+      start.push_back(word);
+      name += (name.empty() ? "" : "-") + word;
+      if (all.count(start) > 1) services.try_emplace(consumer, name);
+    }
+  }
+  return services;
 }
 
 }  // namespace
@@ -58,13 +71,11 @@ std::vector<std::string> own_words(const std::string& name, const std::string& i
   return words;
 }
 
-ServiceNames::ServiceNames(const Facts& facts) : facts_(facts) {
+ServiceNames::ServiceNames(const Facts& facts) : facts_(facts), shared_names_(shared_names(facts)) {
   std::map<std::string, std::vector<std::string>> parts;
   for (const auto& stream : facts.streams)
     for (const auto& sample : stream.samples)
       if (!parts.contains(sample.source)) parts[sample.source] = source_parts(sample.source);
-  for (const auto& stream : facts.streams)
-    for (const auto& consumer : stream.consumers) by_core_name_[core_name(stream, consumer)].insert(consumer.name);
   std::erase_if(parts, [](const auto& entry) { return entry.second.empty(); });
   std::map<std::string, std::set<std::vector<std::string>>> by_last_part;
   for (const auto& [source, own] : parts) by_last_part[own.back()].insert(own);
@@ -95,8 +106,7 @@ std::string ServiceNames::receiver(const Stream& stream, const Durable& consumer
                             [&](const auto& filter) { return checker::covers(filter, sample.subject); }))
       heard.insert(sender(stream, sample));
   const auto own = significant_words(consumer.name);
-  const auto core = core_name(stream, consumer);
-  auto best = !core.empty() && by_core_name_.at(core).size() > 1 ? core : consumer.name;
+  auto best = shared_names_.contains(consumer.name) ? shared_names_.at(consumer.name) : consumer.name;
   std::size_t best_rank = 0;
   for (const auto& [service, words] : words_) {
     if (words.empty() || words.size() > own.size()) continue;

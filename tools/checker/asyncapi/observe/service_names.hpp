@@ -25,7 +25,7 @@ class ServiceNames {
   const Facts& facts_;
   std::map<std::string, std::string> by_source_;
   std::map<std::string, std::vector<std::string>> words_;  ///< of each sender
-  std::map<std::string, std::set<std::string>> by_core_name_;
+  std::map<std::string, std::string> shared_names_;        ///< by consumer
 };
 
 }  // namespace quadrille::observe
