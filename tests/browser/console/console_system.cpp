@@ -20,11 +20,11 @@ namespace {
 namespace fs = std::filesystem;
 
 /// What fails is parked soon.
-std::vector<dev::ServiceSpec> impatient_services(const std::string& payment_program) {
+std::vector<dev::ServiceSpec> impatient_services(const std::string& payment_program, int max_attempts) {
   auto specs = dev::shop_services(binaries());
   for (auto& spec : specs) {
     if (spec.participant == "payment") spec.program = binaries() / payment_program;
-    spec.environment["QUADRILLE_MAX_ATTEMPTS"] = "3";
+    spec.environment["QUADRILLE_MAX_ATTEMPTS"] = std::to_string(max_attempts);
     spec.environment["QUADRILLE_FIRST_RETRY"] = "20ms";
   }
   return specs;
@@ -34,8 +34,9 @@ std::string quoted(const std::string& text) { return "'" + std::regex_replace(te
 
 }  // namespace
 
-ConsoleSystem::ConsoleSystem(const std::string& payment_program)
-    : system_(support::on_shared_server({.folder = folder_.path(), .services = impatient_services(payment_program)})),
+ConsoleSystem::ConsoleSystem(const std::string& payment_program, int max_attempts)
+    : system_(support::on_shared_server(
+          {.folder = folder_.path(), .services = impatient_services(payment_program, max_attempts)})),
       opening_{.cents_by_customer = {{"ada", 100'000'000}}, .pieces_by_item = {{"clock", 1'000'000}}},
       tracker_database_(system_.postgres().conninfo("tracker")) {
   shop::open_shop(system_, opening_);

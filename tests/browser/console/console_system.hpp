@@ -19,7 +19,7 @@ class ConsoleSystem {
  public:
   static constexpr const char* token = "a-token-of-the-test-that-nobody-guesses";
 
-  explicit ConsoleSystem(const std::string& payment_program = "shop-payment");
+  explicit ConsoleSystem(const std::string& payment_program = "shop-payment", int max_attempts = 3);
 
   /// Starts the tracker, or starts it again. Throws std::runtime_error with its log when it does not come up.
   void start_tracker(const std::string& http = "127.0.0.1:0", std::vector<std::string> arguments = {});

@@ -20,7 +20,7 @@ using testing::Not;
 
 class SagaDebugger : public ::testing::Test {
  protected:
-  SagaDebugger() {
+  explicit SagaDebugger(int max_attempts = 3) : system_("shop-payment-planted", max_attempts) {
     system_.start_tracker("127.0.0.1:0", {"--trace-url", "https://traces.example/trace/{trace_id}"});
     browser_.resize(1440, 900, false);
   }
@@ -82,7 +82,7 @@ class SagaDebugger : public ::testing::Test {
     browser_.await(select(".inspector h2"));
   }
 
-  ConsoleSystem system_{"shop-payment-planted"};
+  ConsoleSystem system_;
   Browser browser_;
   int clicks_ = 0;
   int pages_ = 0;
@@ -219,31 +219,26 @@ TEST_F(SagaDebugger, MovesByKeysSliderAndAddressAndSaysWhatIsMissing) {
   EXPECT_THAT(browser_.complaints(), IsEmpty());
 }
 
-TEST_F(SagaDebugger, ShowsTheErrorOfARetryingStepUntilItIsRepaired) {
+/// Its steps retry for longer than a test runs.
+class SagaDebuggerWithRetries : public SagaDebugger {
+ protected:
+  SagaDebuggerWithRetries() : SagaDebugger(1000) {}
+};
+
+TEST_F(SagaDebuggerWithRetries, ShowsTheErrorWithoutATokenUntilTheStepIsRepaired) {
   system_.break_the_card_network("the card network is away");
   system_.place(1);
-  ASSERT_TRUE(system_.await_sagas("STUCK", 1));
-  const auto id = saga_of("o-0");
-  browser_.open(system_.url() + "#/saga/" + id);
+  ASSERT_TRUE(system_.await_sagas("RUNNING", 1));
+  browser_.open(system_.url() + "#/saga/" + saga_of("o-0"));
+  await_text(".attempts .error", "the card network is away");
+  await_text(".inspector h2", "payment.Authorize");
   browser_.await(select(".drawing .node.stuck"));
-  // A step retries only briefly, so a second debugger gets the saga as it was then, and as it is after a repair.
-  EXPECT_EQ(browser_.evaluate(R"js((async () => {
-    const {SagaDebugger} = await import('/console/debugger.js');
-    const saga = await (await fetch('api/steps/)js" +
-                              id + R"js(')).json();
-    const svg = document.querySelector('.path svg').cloneNode(true);
-    svg.querySelector('.node.stuck').classList.remove('stuck');
-    const view = new SagaDebugger(() => document.createElement('p'));
-    const show = (status, error) => {
-      const attempts = [{number: 1, at: saga.steps[0].at, running_us: null, error: null, effects: null}];
-      Object.assign(saga.steps.at(-1), {status, error, attempts});
-      view.show(saga);
-      return svg.querySelectorAll('.node.stuck').length + ' ' + view.root.querySelector('.attempts .error')?.textContent;
-    };
-    view.showDiagrams([svg], []);
-    return show('failing', 'no card for (personal)') + ', ' + show('done', '');
-  })())js"),
-            "1 no card for (personal), 0 undefined");
+  screenshots("retrying");
+
+  system_.mend_the_card_network();
+  browser_.await(select(".timeline [data-step='payment.Capture']"));
+  browser_.await(select(".drawing .node") + " && !" + select(".drawing .node.stuck, .attempts .error"));
+  screenshots("repaired");
   EXPECT_THAT(browser_.complaints(), IsEmpty());
 }
 
@@ -265,6 +260,7 @@ TEST_F(SagaDebugger, KeepsMarkupInPayloadsAndStateAsText) {
   const auto expect_text = [&] {
     await_on_screen(".cancellation", "Cancelled by inventory.Reserve: StockRefused, ");
     await_text(".inspector h2", "inventory.Reserve");
+    screenshots("cancelled");
     click(".timeline [data-step='payment.Authorize']");
     for (const auto* part : {".state", ".trigger", ".events", ".effects"}) await_text(part, markup);
     EXPECT_EQ(text("h1"), "checkout <b>o</b>");
