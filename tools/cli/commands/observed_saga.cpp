@@ -8,6 +8,7 @@
 #include "cli/commands/grouped_lines.hpp"
 #include "core/redact.hpp"
 #include "jetstream/merged_reader.hpp"
+#include "local_servers/dev/exports.hpp"
 #include "support/terminal/progress.hpp"
 #include "support/terminal/table.hpp"
 
@@ -95,10 +96,7 @@ std::string shell_word(const std::string& text) {
   const auto is_plain = [](unsigned char c) {
     return std::isalnum(c) != 0 || std::string_view("_-.,:/").find(static_cast<char>(c)) != std::string_view::npos;
   };
-  if (std::ranges::all_of(text, is_plain)) return text;
-  std::string word = "'";
-  for (const char c : text) word += c == '\'' ? std::string(R"('\'')") : std::string(1, c);
-  return word + "'";
+  return std::ranges::all_of(text, is_plain) ? text : dev::shell_word(text);
 }
 
 /// "billing", with a question mark for a guess. Empty if no sender is known.
