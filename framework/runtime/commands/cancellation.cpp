@@ -1,30 +1,19 @@
 #include "runtime/commands/cancellation.hpp"
 
-#include "contract/orchestration.hpp"
 #include "http/body.hpp"
-#include "quadrille/v1/orchestration.pb.h"
+#include "runtime/commands/saga_result.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <thread>
 
 namespace quadrille::runtime {
 namespace {
 
-bool begins_compensating(const google::protobuf::Message& event) {
-  const auto* field =
-      contract::field_of_type(*event.GetDescriptor(), std::string(v1::SagaMove::descriptor()->full_name()));
-  v1::SagaMove move;
-  return field != nullptr &&
-         move.ParseFromString(event.GetReflection()->GetMessage(event, field).SerializeAsString()) &&
-         move.progress().state() == v1::SagaProgress::COMPENSATING;
-}
-
 Cancellation shown_by(const Part& part, const contract::Step& step, const google::protobuf::Message& message) {
   const auto* event = part.model().find_event(std::string(message.GetTypeName()));
   if (event == nullptr) return Cancellation::undecided;
-  if (event->has_role(v1::SagaRole::END_UNDONE) || (part.orchestrates() && begins_compensating(message)))
+  if (event->has_role(v1::SagaRole::END_UNDONE) || (part.orchestrates() && compensating_move(message)))
     return Cancellation::in_time;
   if (event->has_role(v1::SagaRole::END_DONE)) return Cancellation::too_late;
   const bool decides = std::ranges::any_of(part.declared().steps, [&](const contract::Step& other) {
@@ -34,17 +23,22 @@ Cancellation shown_by(const Part& part, const contract::Step& step, const google
   return event->failure ? Cancellation::in_time : Cancellation::too_late;
 }
 
+Cancellation shown_by(const Part& part, const contract::Step& step, const std::vector<Event>& events) {
+  for (const auto& event : events)
+    for (const auto& message : part.read(event.type, event.payload))
+      if (const auto result = shown_by(part, step, *message); result != Cancellation::undecided) return result;
+  return Cancellation::undecided;
+}
+
 }  // namespace
 
 Cancellation cancellation_of(const Part& part, const contract::Step& step, Transaction& transaction,
                              const std::string& key, const std::string& saga_id) {
-  auto result = Cancellation::undecided;
-  transaction.events().for_each(part.stream_of(key), [&](const Event& event) {
-    if (event.saga_id != saga_id) return;
-    for (const auto& message : part.read(event.type, event.payload))
-      if (result == Cancellation::undecided) result = shown_by(part, step, *message);
+  std::vector<Event> events;
+  transaction.events().for_each(part.stream_of(key), [&](Event& event) {
+    if (event.saga_id == saga_id) events.push_back(std::move(event));
   });
-  return result;
+  return shown_by(part, step, events);
 }
 
 http::Response cancel_response(Cancellation result, const std::string& key, const std::string& saga_id) {
@@ -57,18 +51,15 @@ http::Response cancel_response(Cancellation result, const std::string& key, cons
 http::Response await_cancellation(const Part& part, const contract::Step& step, Store& store,
                                   const http::Response& accepted, std::chrono::seconds timeout,
                                   const std::function<bool()>& give_up) {
-  constexpr std::chrono::milliseconds max_pause{200};
   const auto body = nlohmann::json::parse(accepted.body, nullptr, false);
   if (!body.is_object()) return accepted;
   const auto key = body.value("key", "");
   const auto saga_id = body.value("saga_id", "");
-  const auto deadline = std::chrono::steady_clock::now() + timeout;
   auto result = Cancellation::undecided;
-  for (std::chrono::milliseconds pause{4};; pause = std::min(pause * 3 / 2, max_pause)) {
-    result = cancellation_of(part, step, *store.begin(), key, saga_id);
-    if (result != Cancellation::undecided || std::chrono::steady_clock::now() >= deadline || give_up()) break;
-    std::this_thread::sleep_for(pause);
-  }
+  poll_saga(part, store, key, saga_id, timeout, give_up, [&](const std::vector<Event>& events) {
+    result = shown_by(part, step, events);
+    return result != Cancellation::undecided;
+  });
   auto response = cancel_response(result, key, saga_id);
   if (result == Cancellation::undecided) {
     response.status = 202;

@@ -3,25 +3,21 @@
 #include "contract/orchestration.hpp"
 #include "core/key.hpp"
 #include "history/standing.hpp"
-#include "quadrille/v1/orchestration.pb.h"
 
 #include <algorithm>
 #include <thread>
 
 namespace quadrille::runtime {
-namespace {
 
-/// A refusal is another participant's event. An orchestrator's own transition shows that it has handled one.
-bool follows_refusal(const google::protobuf::Message& event) {
+std::optional<v1::SagaMove> compensating_move(const google::protobuf::Message& event) {
   const auto* field =
       contract::field_of_type(*event.GetDescriptor(), std::string(v1::SagaMove::descriptor()->full_name()));
   v1::SagaMove move;
-  return field != nullptr &&
-         move.ParseFromString(event.GetReflection()->GetMessage(event, field).SerializeAsString()) &&
-         move.cause() == v1::SagaMove::NO && move.progress().state() == v1::SagaProgress::COMPENSATING;
+  if (field == nullptr || !move.ParseFromString(event.GetReflection()->GetMessage(event, field).SerializeAsString()) ||
+      move.progress().state() != v1::SagaProgress::COMPENSATING)
+    return std::nullopt;
+  return move;
 }
-
-}  // namespace
 
 SagaResult result_of(const Part& part, const std::vector<Event>& events) {
   std::vector<Event> current;  // as the contract names them today
@@ -39,8 +35,12 @@ SagaResult result_of(const Part& part, const std::vector<Event>& events) {
   const auto parts = history::standings(&declared, std::move(current), TimePoint{});
   const auto& standing = history::leading_part(parts);
   auto verdict = standing.state;
-  if (verdict == history::State::running && part.orchestrates() &&
-      std::ranges::any_of(messages, [](const auto& entry) { return follows_refusal(*entry.second); }))
+  // A refusal is another participant's event. An orchestrator's own transition shows that it has handled one.
+  const auto follows_refusal = [](const auto& entry) {
+    const auto move = compensating_move(*entry.second);
+    return move && move->cause() == v1::SagaMove::NO;
+  };
+  if (verdict == history::State::running && part.orchestrates() && std::ranges::any_of(messages, follows_refusal))
     verdict = history::State::compensating;
   auto& end = messages[standing.end_event_id];
   auto state = verdict;
@@ -48,11 +48,11 @@ SagaResult result_of(const Part& part, const std::vector<Event>& events) {
   return {true, std::string(history::name_of(state)), std::string(history::name_of(verdict)), std::move(end)};
 }
 
-SagaResult await_result(const Part& part, Store& store, const std::string& key, const std::string& saga_id,
-                        std::chrono::milliseconds timeout, const std::function<bool()>& give_up) {
+void poll_saga(const Part& part, Store& store, const std::string& key, const std::string& saga_id,
+               std::chrono::milliseconds timeout, const std::function<bool()>& give_up,
+               const std::function<bool(const std::vector<Event>&)>& is_enough) {
   constexpr std::chrono::milliseconds max_pause{100};
-  SagaResult result;
-  if (!is_key(key)) return result;
+  if (!is_key(key)) return;
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   std::vector<StreamRest> streams;
   for (auto& stream : part.streams_of(key)) streams.push_back({std::move(stream)});
@@ -67,10 +67,20 @@ SagaResult await_result(const Part& part, Store& store, const std::string& key, 
             if (event.saga_id == saga_id) events.push_back(std::move(event));
           },
           rest.after);
-    if (events.size() > known) result = result_of(part, events);
-    if (!result.known || result.end || std::chrono::steady_clock::now() >= deadline || give_up()) return result;
+    if (events.empty() || (events.size() > known && is_enough(events))) return;
+    if (std::chrono::steady_clock::now() >= deadline || give_up()) return;
     std::this_thread::sleep_for(pause);
   }
+}
+
+SagaResult await_result(const Part& part, Store& store, const std::string& key, const std::string& saga_id,
+                        std::chrono::milliseconds timeout, const std::function<bool()>& give_up) {
+  SagaResult result;
+  poll_saga(part, store, key, saga_id, timeout, give_up, [&](const std::vector<Event>& events) {
+    result = result_of(part, events);
+    return result.end != nullptr;
+  });
+  return result;
 }
 
 }  // namespace quadrille::runtime
