@@ -12,7 +12,8 @@ Ruling Rules::judge_finish(const contract::Step& step, const Scope& scope, std::
   auto ruling = judge_race(step, scope, facts);
   for (const auto& fact : facts) {
     if (scope.excludes(fact.scope)) continue;
-    const bool is_own_result = is_by(fact, step) && fact.scope.mark(id) == scope.mark(id);
+    const bool is_result = is_by(fact, step) || (is_by(fact, first) && fact.type->name != first.pending);
+    const bool is_own_result = is_result && fact.scope.mark(id) == scope.mark(id);
     if (is_own_result && !fact.type->failure) return {Rule::first_wins, &fact};
     const bool has_started_again = fact.step == &first && fact.mark > scope.mark(id);
     if (has_started_again || (is_own_result && !step.leaves_open(*fact.type))) ruling = {Rule::first_wins, &fact};

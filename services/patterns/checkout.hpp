@@ -15,9 +15,9 @@ struct Payment : steps::Payment {
 
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
     const auto charge = bank.post(step, "/charges", {{"amount", order.cents()}, {"order", order.order_id()}});
-    if (charge.is_declined()) return step.refuse<PaymentDeclined>(charge.text("error.message"));
     auto pending = from<PaymentPending>(order);
-    pending.set_charge_id(charge.text("id"));
+    pending.set_charge_id(charge.text(charge.is_declined() ? "error.charge" : "id"));
+    if (charge.is_declined()) return step.refuse<PaymentDeclined>(charge.text("error.message"), pending);
     if (charge.text("status") == "pending") return pending;
     return from<PaymentCharged>(pending);
   }

@@ -186,9 +186,8 @@ void CommandJob::leave_to_caller() {
 
 bool CommandJob::join_saga(Transaction& transaction) {
   const auto value = context_.part.key_of(*command_);
-  Wait wait;
   try {
-    wait = find_wait(context_.part, step_, transaction, about.key, value);
+    wait_ = find_wait(context_.part, step_, transaction, about.key, value);
   } catch (...) {
     const auto failure = current_failure(step_name());
     if (failure.kind == Failure::Kind::left) {
@@ -197,28 +196,29 @@ bool CommandJob::join_saga(Transaction& transaction) {
     }
     if (failure.kind != Failure::Kind::permanent && failure.kind != Failure::Kind::unexpected) throw;
     refusal_ = response_to(failure, shown(failure.reason), context_.log);  // an unreadable event fails only this job
+    objection_ = "an event of its aggregate cannot be read: " + shown(failure.reason);
     return false;
   }
-  if (wait.state != Wait::State::unknown) {
-    cause_ = wait.cause;
+  if (wait_.state != Wait::State::unknown) {
+    cause_ = wait_.cause;
     cause_.request = command_suffix(request_.idempotency_key);
   }
-  if (step_.declared->cancels && wait.state != Wait::State::unknown) {
+  if (step_.declared->cancels && wait_.state != Wait::State::unknown) {
     const auto result = cancellation_of(context_.part, *step_.declared, transaction, about.key, cause_.saga_id);
     // An orchestrator records the same event for each move, so only its step can tell whether it is too late.
-    if (result == Cancellation::undecided && (wait.state == Wait::State::open || context_.part.orchestrates()))
+    if (result == Cancellation::undecided && (wait_.state == Wait::State::open || context_.part.orchestrates()))
       return true;
     refusal_ = cancel_response(result, about.key, cause_.saga_id);
     return false;
   }
-  if (wait.state == Wait::State::open || step_.declared->wait_is_inferred) return true;
-  if (wait.state == Wait::State::over) {
-    context_.log.warn("late command refused: the wait ended with " + wait.ended_by,
+  if (wait_.state == Wait::State::open || step_.declared->wait_is_inferred) return true;
+  if (wait_.state == Wait::State::over) {
+    context_.log.warn("late command refused: the wait ended with " + wait_.ended_by,
                       {.saga = cause_.saga_id, .step = step_name()});
     refusal_ = http::problem(410, "The saga no longer waits for this command",
-                             "The wait for '" + value + "' ended with " + wait.ended_by + ". Nothing was changed.");
+                             "The wait for '" + value + "' ended with " + wait_.ended_by + ". Nothing was changed.");
   } else {
-    refusal_ = wait.state == Wait::State::answered ? unchanged() : no_saga_waits(step_name(), value);
+    refusal_ = wait_.state == Wait::State::answered ? unchanged() : no_saga_waits(step_name(), value);
   }
   return false;
 }
@@ -240,9 +240,10 @@ void CommandJob::record(JobRows& rows, bool admitted) {
 
 void CommandJob::store_response(JobRows& rows, const Decision& decision) {
   auto body = http::json_object({{"key", about.key}, {"saga_id", cause_.saga_id}});
+  objection_ = decision.events.empty() ? decision.tally.runs.back()->objection : "";
   if (!decision.events.empty()) {
     stored_ = {request_.hash, 201, std::move(body)};
-  } else if (const auto& run = *decision.tally.runs.back(); !has_effect(run)) {
+  } else if (const auto& run = *decision.tally.runs.back(); !has_effect(run) || !objection_.empty()) {
     stored_ = {};
     return;
   } else if (run.already_recorded && !request_.webhook) {
@@ -296,6 +297,9 @@ std::string CommandJob::shown(std::string error) const { return without_personal
 
 http::Response CommandJob::unchanged() const {
   if (step_.declared->cancels) return cancel_response(Cancellation::too_late, about.key, cause_.saga_id);
+  if (!step_.declared->finishes.empty() && !objection_.empty())
+    return http::problem(410, "The saga no longer waits for this command",
+                         "Nothing was changed, because " + objection_ + ".");
   if (request_.webhook) return {200, http::json_object({{"key", about.key}}), "application/json", {}};
   return http::problem(
       409, "Already exists",

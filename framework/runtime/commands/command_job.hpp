@@ -44,6 +44,10 @@ class CommandJob final : public Job {
     if (!std::exchange(answered_, true)) promise_.set_value(response());
   }
   [[nodiscard]] http::Response response() const;
+  /// As the job has last found it.
+  [[nodiscard]] const Wait& wait() const { return wait_; }
+  /// Why the step could not take the command although its wait has not refused it, as a clause; empty if it could.
+  [[nodiscard]] const std::string& objection() const { return objection_; }
   /// Not empty if the job was not admitted because an earlier attempt has generated this key for the aggregate.
   [[nodiscard]] const std::string& earlier_key() const { return earlier_key_; }
 
@@ -65,6 +69,8 @@ class CommandJob final : public Job {
   const std::string call_job_;           ///< also the id of its timer
   const std::optional<Deadline> timer_;  ///< set if that has started the job
   Cause cause_;
+  Wait wait_;
+  std::string objection_;
   bool has_earlier_attempt_ = false;
   std::string earlier_key_;
   std::optional<http::Response> refusal_;

@@ -23,6 +23,10 @@ class CallerDatabase final : public StepDatabase {
   Store& store_;
 };
 
+bool must_wait(const PlannedStep& step) {
+  return !step.declared->continues.empty() && !step.declared->wait_is_inferred;
+}
+
 void commit_calls(Store& store, const Part& part, const SideRows& rows, TimePoint now) {
   const auto transaction = store.begin();
   rows.write(part, *transaction, now);
@@ -37,11 +41,11 @@ std::shared_ptr<CommandJob> CommandRunner::make_job(const PlannedStep& step, con
   const auto& context = engine_.context();
   MessagePtr copy(command.New());
   copy->CopyFrom(command);
-  const bool must_wait = !step.declared->continues.empty() && !step.declared->wait_is_inferred;
-  request.key_is_generated = context.part.key_of(*copy).empty() && !must_wait;
+  request.key_is_generated = context.part.key_of(*copy).empty() && !must_wait(step);
   if (request.key_is_generated) context.part.set_key(*copy, earlier_key.empty() ? new_uuid() : earlier_key);
   std::optional key = context.part.key_of(*copy);
-  if (must_wait) key = waiting_aggregate(step, transaction != nullptr ? *transaction : *context.store.begin(), *key);
+  if (must_wait(step))
+    key = waiting_aggregate(step, transaction != nullptr ? *transaction : *context.store.begin(), *key);
   return key ? std::make_shared<CommandJob>(*this, context, retry_, step, *key, std::move(copy), std::move(request))
              : nullptr;
 }
@@ -147,8 +151,11 @@ http::Response CommandRunner::run(const PlannedStep& step, const google::protobu
     const auto& context = engine_.context();
     const auto transaction = context.store.begin();
     UnitOfWork unit(context.part, *transaction, engine_.settings().limits, context.clock.now());
+    const auto value = context.part.key_of(command);
+    // The caller gets the same answer as for an aggregate that does not exist.
     if (const auto* aggregate = unit.state(job->about.key); aggregate != nullptr && !request.may_access(*aggregate))
-      return no_such_aggregate(context.part.declared().aggregate, context.part.key_of(command));
+      return must_wait(step) ? no_saga_waits(step.declared->name, value)
+                             : no_such_aggregate(context.part.declared().aggregate, value);
   }
   return job->earlier_key().empty() ? response : await(make_job(step, command, request, nullptr, job->earlier_key()));
 }

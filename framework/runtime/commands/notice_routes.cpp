@@ -18,17 +18,23 @@ std::string in_element(std::string place, std::size_t index) {
   return star == std::string::npos ? place : place.replace(star, 1, std::to_string(index));
 }
 
-std::size_t count_elements(const WebhookBody& body, const std::string& data) {
-  const auto star = data.find('*');
-  return star == std::string::npos ? 1 : body.size_at(data.substr(0, star == 0 ? 0 : star - 1));
-}
-
 bool is_wanted(const NoticeOptions& options, const WebhookBody& body, std::size_t index) {
   return std::ranges::all_of(options.when, [&](const auto& condition) {
     const std::pair<const std::string, std::string> found(condition.first,
                                                           body.text_at(in_element(condition.first, index)));
     return std::ranges::count(options.when, found) > 0;
   });
+}
+
+/// A request of another type may have anything in place of the array.
+std::size_t count_elements(const NoticeOptions& options, const WebhookBody& body) {
+  const auto star = options.data.find('*');
+  if (star == std::string::npos) return 1;
+  const auto path = options.data.substr(0, star == 0 ? 0 : star - 1);
+  const auto size = body.size_at(path);
+  if (!size && is_wanted(options, body, 0))
+    throw JsonError((path.empty() ? "the body" : "the member " + path) + " is not an array");
+  return size.value_or(0);
 }
 
 Notice read_notice(const Part& part, const Edge::NoticeRoute& route, const WebhookBody& body, std::size_t index,
@@ -91,7 +97,7 @@ http::Response receive_notices(const Edge& edge, NoticeWorker& worker, const htt
     return refuse("unverified", invalid_signature(),
                   "its signature is invalid; check the secret and this machine's clock");
 
-  std::vector<Notice> notices;
+  std::multimap<std::size_t, Notice> by_element;
   std::optional<http::Response> problem;
   // An invalid element does not keep the others of its request from being stored.
   const auto or_problem = [&](const auto& read) {
@@ -107,15 +113,19 @@ http::Response receive_notices(const Edge& edge, NoticeWorker& worker, const htt
     const WebhookBody body(request);
     for (const auto* route : routes) {
       command.reset(route->command->New());
-      for (std::size_t i = 0, count = count_elements(body, route->options.data); i < count; ++i) {
+      std::size_t count = 0;
+      or_problem([&] { count = count_elements(route->options, body); });
+      for (std::size_t i = 0; i < count; ++i) {
         if (!is_wanted(route->options, body, i)) continue;
         command->Clear();
-        or_problem([&] { notices.push_back(read_notice(context.part, *route, body, i, *command)); });
+        or_problem([&] { by_element.emplace(i, read_notice(context.part, *route, body, i, *command)); });
       }
     }
   });
-  if (!worker.accept(notices))
-    return unavailable("Too many notices are stored, and no saga waits for this one yet. Send it again later.");
+  std::vector<Notice> notices;
+  notices.reserve(by_element.size());
+  for (auto& [index, notice] : by_element) notices.push_back(std::move(notice));
+  if (!worker.accept(notices)) return unavailable("Too many notices are stored. Send this one again later.");
   if (problem) return *problem;
   if (notices.empty()) context.instruments.metrics.add(telemetry::Counter::notices, {"ignored"});
   return {200, http::json_object({{"notice", notices.empty() ? "ignored" : "accepted"}}), "application/json", {}};

@@ -3,6 +3,7 @@
 #include "core/envelope.hpp"
 #include "core/needs_other_version.hpp"
 #include "ports/reason.hpp"
+#include "runtime/calls/call_journal.hpp"
 #include "runtime/commands/command_job.hpp"
 #include "runtime/steps/exports.hpp"
 #include "runtime/steps/personal_text.hpp"
@@ -10,12 +11,41 @@
 #include <algorithm>
 
 namespace quadrille::runtime {
+namespace {
+
+/// The open calls of the steps that can open a wait. Until such a step commits, its reference is not known.
+class OpenCalls {
+ public:
+  OpenCalls(const Part& part, Transaction& transaction, TimePoint now)
+      : part_(part), calls_(transaction.calls().unknown(now, max_calls)) {
+    std::ranges::move(unrecorded_calls(transaction, part.name(), max_calls), std::back_inserter(calls_));
+  }
+
+  /// Whether one that was sent by that time may still open the wait of this step.
+  [[nodiscard]] bool may_open(const std::string& step, TimePoint sent_by) const {
+    const auto* waiting = part_.declared().find_step(step);
+    return calls_.size() >= max_calls || std::ranges::any_of(calls_, [&](const CallRecord& call) {
+             const auto* caller = part_.declared().find_step(call.step);
+             if (!call.is_open() || call.first_sent_at > sent_by || caller == nullptr || waiting == nullptr)
+               return false;
+             const auto events = caller->emits();
+             return std::ranges::find_first_of(events, waiting->continues) != events.end();
+           });
+  }
+
+ private:
+  static constexpr std::size_t max_calls = 10'000;
+
+  const Part& part_;
+  std::vector<CallRecord> calls_;
+};
+
+}  // namespace
 
 NoticeWorker::NoticeWorker(Engine& engine, CommandRunner& commands, const RetryPolicy& retry,
                            const std::set<std::string>& steps)
     : JobSource(commands.traits),
       engine_(engine),
-      commands_(commands),
       retry_(retry),
       queue_(notice_queue(context_.part.name())),
       has_routes_(!steps.empty()) {
@@ -38,18 +68,13 @@ void NoticeWorker::record_last_attempts() try {
 
 bool NoticeWorker::accept(std::span<const Notice> notices) {
   if (notices.empty()) return true;
+  if (stored_ >= max_stored) return false;
   const auto now = context_.clock.now();
-  std::map<std::string, WaitingMessage> rows;
-  for (const auto& notice : notices)
-    if (auto row = notice_row(context_.part, notice, now); !rows.contains(row.message_id)) rows[row.message_id] = row;
-  if (stored_ >= max_stored)
-    return std::ranges::count_if(rows, [this](const auto& entry) {
-             const auto& row = entry.second;
-             const auto& step = context_.part.step(row.step);
-             const auto response = commands_.run(step, *context_.part.parse(step.declared->input, row.message.payload),
-                                                 NoticeTerms(row).request);
-             return response.status != 201 && !response.headers.contains("Idempotency-Replayed");
-           }) == 0;
+  std::map<std::string, WaitingMessage> rows;  // by id, which is the order of locks
+  for (const auto& notice : notices) {
+    const auto row = notice_row(context_.part, notice, now, rows.size());
+    rows.emplace(row.message_id, row);
+  }
   const auto transaction = context_.store.begin();
   std::vector<WaitingMessage> added;
   for (auto& [id, row] : rows)
@@ -130,10 +155,18 @@ bool NoticeWorker::submit_due() {
   for (const auto& [job, attempt] : running_) ids.push_back(attempt.row.message_id);
   auto due = transaction->pending().take_due(queue_, now, batch - running_.size(), {}, {{}, ids});
   if (due.empty()) return false;
+  std::ranges::sort(due, {}, &WaitingMessage::version);
   std::vector<Attempt> attempts;
+  std::optional<OpenCalls> calls;
   for (auto& row : due) {
     row.due_at = now + claim;
-    prepare(attempts.emplace_back(Attempt{row}), *transaction);
+    auto& attempt = attempts.emplace_back(Attempt{row});
+    // The calls are read before the wait, so a step that commits in between is seen in one of them.
+    if (const auto keep_until = NoticeTerms(row).keep_until; now >= keep_until) {
+      if (!calls) calls.emplace(context_.part, *transaction, now);
+      attempt.is_last = !calls->may_open(row.step, keep_until);
+    }
+    prepare(attempt, *transaction);
   }
   transaction->pending().put_waiting(queue_, due);
   transaction->commit();
@@ -188,6 +221,9 @@ void NoticeWorker::record_attempts() {
     if (!row) continue;
     const auto* result = conclude(attempt, *row, *transaction);
     if (result == nullptr) {
+      if (row->state == Waiting::parked && std::exchange(row->version, parked_notice_version) != parked_notice_version)
+        transaction->pending().remove_waiting(queue_,
+                                              std::span(&row->message_id, 1));  // a replacement keeps its version
       transaction->pending().put_waiting(queue_, std::span(&*row, 1));
       continue;
     }
@@ -202,11 +238,13 @@ void NoticeWorker::record_attempts() {
 const char* NoticeWorker::conclude(const Attempt& attempt, WaitingMessage& row, Transaction& transaction) const {
   const int status = attempt.response.status;
   if (status < 300 && attempt.response.headers.contains("Idempotency-Replayed")) return "duplicate";
-  if (status < 300 && !attempt.job->state.not_admitted) return "handled";
+  const bool has_objection = attempt.job && !attempt.job->objection().empty();
+  if (status < 300 && !attempt.job->state.not_admitted && !has_objection)
+    return status == 201 || context_.part.step(row.step).declared->emits().empty() ? "handled" : "duplicate";
   if (row.state == Waiting::parked) return nullptr;  // by another instance
   if (attempt.failure)
     note_failure(attempt, *attempt.failure, row, transaction);
-  else if (status < 300 || status == 404 || status == 410)
+  else if (status < 300 || status == 404 || status == 410 || has_objection)
     return conclude_untaken(attempt, row, transaction);
   else
     row.due_at = context_.clock.now() + std::chrono::seconds(1);  // its key was busy
@@ -215,37 +253,27 @@ const char* NoticeWorker::conclude(const Attempt& attempt, WaitingMessage& row, 
 
 const char* NoticeWorker::conclude_untaken(const Attempt& attempt, WaitingMessage& row,
                                            Transaction& transaction) const {
-  const auto& part = context_.part;
   const auto now = context_.clock.now();
   const NoticeTerms terms(row);
   const bool is_early = attempt.response.status == 404;
   if (is_early && row.due_at <= row.first_failed_at) return nullptr;  // its wait has opened during the attempt
-  if (is_early && now < terms.keep_until) {
-    // The event that opens the wait wakes the notice, so these tries only cover a lost wake-up.
+  if (is_early && !attempt.is_last) {
+    // The event that opens the wait wakes the notice, so these tries only cover a wake-up that a crash has lost.
     const auto pause = std::clamp<TimePoint::duration>((now - terms.received_at) / 2, std::chrono::milliseconds(500),
-                                                       std::chrono::hours(1));
-    row.due_at = std::min(now + pause, terms.keep_until);
+                                                       std::chrono::minutes(5));
+    row.due_at = now < terms.keep_until ? std::min(now + pause, terms.keep_until) : now + pause;
     row.attempts = 0;
     return nullptr;
   }
-  bool has_events = false;
-  try {
-    if (attempt.job) {
-      const auto& key = attempt.job->about.key;
-      if (has_succeeded(part, part.step(row.step), transaction, key, part.key_of(*attempt.command))) return "duplicate";
-      transaction.events().for_each(part.stream_of(key), [&](const Event&) { has_events = true; });
-    }
-  } catch (...) {
-    if (const auto kind = current_failure("").kind; kind == Failure::Kind::transient || kind == Failure::Kind::busy)
-      throw;
-    has_events = true;  // but one of them is unreadable
-  }
-  if (terms.may_be_dropped || !has_events) {
+  const auto wait = attempt.job ? attempt.job->wait() : Wait{};
+  if (wait.has_succeeded) return "duplicate";
+  if (terms.may_be_dropped || (is_early && !wait.has_events)) {
     if (!terms.may_be_dropped)
       context_.log.warn("notice dropped: no saga has claimed it in time", {.step = row.step, .event = row.message_id});
     return "dropped";
   }
-  const std::string cause = is_early ? "its wait has not opened in time" : "its wait is over";
+  std::string cause = is_early ? "its wait has not opened in time" : "its wait is over";
+  if (attempt.job && !attempt.job->objection().empty()) cause = attempt.job->objection();
   note_failure(attempt,
                {Failure::Kind::permanent,
                 "no step takes this notice, because " + cause +

@@ -13,13 +13,13 @@ namespace quadrille::runtime {
 /// Thread-safe. Destroy it after Engine::stop().
 class NoticeWorker final : public JobSource {
  public:
-  /// Beyond this many stored notices, a new one is accepted only if its step takes it at once.
+  /// Beyond this many stored notices, new ones are refused.
   static constexpr std::uint64_t max_stored = 100'000;
 
   /// `steps` are those that have a notice route. Without any, the worker only looks for rows of another version.
   NoticeWorker(Engine& engine, CommandRunner& commands, const RetryPolicy& retry, const std::set<std::string>& steps);
 
-  /// Returns false if there is no room for one of them. Throws what the store throws.
+  /// Returns false if the storage is full. Throws what the store throws.
   [[nodiscard]] bool accept(std::span<const Notice> notices);
   /// Wakes the notices whose wait one of these committed events opens.
   void note_recorded(std::span<const Outbox::Entry> entries);
@@ -39,6 +39,7 @@ class NoticeWorker final : public JobSource {
     std::shared_ptr<CommandJob> job{};  ///< null if no aggregate has the notice's correlation value
     http::Response response{.status = 404};
     std::optional<Failure> failure{};
+    bool is_last = false;  ///< the notice waits no longer if it is early
   };
 
   [[nodiscard]] Recurring::Pause run();
@@ -55,7 +56,6 @@ class NoticeWorker final : public JobSource {
 
   Engine& engine_;
   const Engine::Context& context_ = engine_.context();
-  CommandRunner& commands_;
   const RetryPolicy& retry_;
   const std::string queue_;
   const Speaker speaker_{context_.part.name(), context_.part.fingerprint()};

@@ -6,8 +6,6 @@
 #include "core/uuid.hpp"
 #include "telemetry/sampler.hpp"
 
-#include <algorithm>
-
 namespace quadrille::runtime {
 namespace {
 
@@ -21,14 +19,14 @@ StreamName notice_stream(const std::string& step, const std::string& value) {
   return {step, value.size() <= longest_header / 2 ? value : sha256(value)};
 }
 
-WaitingMessage notice_row(const Part& part, const Notice& notice, TimePoint now) {
+WaitingMessage notice_row(const Part& part, const Notice& notice, TimePoint now, std::size_t position) {
   const auto& step = *notice.step->declared;
   Event event{.id = name_uuid(step.name + notice.idempotency_key), .type = step.input, .source = part.name()};
   const auto command = part.parse(step.input, notice.command);
   // A key that is generated now stays the same in every attempt.
   if (part.key_of(*command).empty()) part.set_key(*command, new_uuid());
   event.stream = notice_stream(step.name, part.key_of(*command));
-  event.version = 1;  // for all notices, so that none waits behind another
+  event.version = 1;
   event.contract = part.fingerprint();
   event.traceparent = telemetry::sampler().next("");
   event.recorded_at = now;
@@ -37,9 +35,10 @@ WaitingMessage notice_row(const Part& part, const Notice& notice, TimePoint now)
   message.headers[notice_key_header] = notice.idempotency_key;
   message.headers[notice_keep_header] = to_rfc3339(now + notice.keep);
   if (notice.may_be_dropped) message.headers[notice_drop_header] = "true";
+  const auto arrival = std::chrono::duration_cast<std::chrono::microseconds>(now.time_since_epoch()).count();
   return {.message_id = event.id,
           .stream = event.stream,
-          .version = event.version,
+          .version = static_cast<std::uint64_t>(arrival) + position,
           .reason = "waits for its saga",
           .due_at = now,
           .reason_class = ReasonClass::business,
@@ -56,27 +55,5 @@ NoticeTerms::NoticeTerms(const WaitingMessage& row)
       received_at(from_rfc3339(decoded_header(row.message, "ce-time")).value_or(row.first_failed_at)),
       keep_until(from_rfc3339(decoded_header(row.message, notice_keep_header)).value_or(received_at)),
       may_be_dropped(row.message.headers.contains(notice_drop_header)) {}
-
-bool has_succeeded(const Part& part, const PlannedStep& step, Transaction& transaction, const std::string& key,
-                   const std::string& value) {
-  const auto results = step.declared->emits();
-  bool is_its_round = step.correlation.empty();
-  bool succeeded = false;
-  transaction.events().for_each(part.stream_of(key), [&](const Event& event) {
-    for (const auto& message : part.read(event.type, event.payload)) {
-      const std::string type(message->GetTypeName());
-      const auto* known = part.model().find_event(type);
-      if (known == nullptr) continue;
-      const bool opens_wait = std::ranges::count(step.declared->continues, type) > 0;
-      if (opens_wait || known->has_role(v1::SagaRole::START)) {
-        is_its_round = step.correlation.empty() || (opens_wait && string_field(*message, step.correlation) == value);
-        succeeded = succeeded && !is_its_round;
-      } else if (is_its_round && !known->failure && std::ranges::count(results, type) > 0) {
-        succeeded = true;
-      }
-    }
-  });
-  return succeeded;
-}
 
 }  // namespace quadrille::runtime

@@ -16,8 +16,11 @@ struct Notice {
 };
 
 /// The pending message of a notice. It has the envelope of an event, so that the operator tools can show it. Its stream
-/// is notice_stream(), and its saga is unknown until it is parked.
-[[nodiscard]] WaitingMessage notice_row(const Part& part, const Notice& notice, TimePoint now);
+/// is notice_stream(), and its saga is unknown until it is parked. Its version follows from `now` and its `position` in
+/// the request, so the notices of a stream run in the order of their arrival.
+[[nodiscard]] WaitingMessage notice_row(const Part& part, const Notice& notice, TimePoint now, std::size_t position);
+/// The version of a parked notice. It is the last of its stream, so that it does not hold up a later payment.
+inline constexpr std::uint64_t parked_notice_version = std::uint64_t{1} << 62U;
 
 /// Where the notices of a step are found by the content of their key field.
 [[nodiscard]] StreamName notice_stream(const std::string& step, const std::string& value);
@@ -30,10 +33,5 @@ struct NoticeTerms {
   TimePoint keep_until;
   bool may_be_dropped;
 };
-
-/// Whether the aggregate has already recorded the success that this notice could bring: since its wait opened, or
-/// without any wait, as after a payment that succeeded at once. `value` is the content of the notice's key field.
-[[nodiscard]] bool has_succeeded(const Part& part, const PlannedStep& step, Transaction& transaction,
-                                 const std::string& key, const std::string& value);
 
 }  // namespace quadrille::runtime

@@ -70,10 +70,9 @@ std::string WebhookBody::text_at(const std::string& place) const {
                                                  : contract::value_at(place, document_, request_.headers);
 }
 
-std::size_t WebhookBody::size_at(const std::string& path) const {
+std::optional<std::size_t> WebhookBody::size_at(const std::string& path) const {
   const auto* value = contract::find_member(document_, path);
-  if (value != nullptr && !value->is_array())
-    throw JsonError((path.empty() ? "the body" : "the member " + path) + " is not an array");
+  if (value != nullptr && !value->is_array()) return std::nullopt;
   return value == nullptr ? 0 : value->size();
 }
 

@@ -5,6 +5,7 @@
 #include <google/protobuf/message.h>
 #include <nlohmann/json.hpp>
 
+#include <optional>
 #include <string>
 
 namespace quadrille::runtime {
@@ -17,8 +18,8 @@ class WebhookBody {
 
   /// The string, integer or boolean at a place; empty if there is none.
   [[nodiscard]] std::string text_at(const std::string& place) const;
-  /// The number of elements of the array at a path; 0 if nothing is there.
-  [[nodiscard]] std::size_t size_at(const std::string& path) const;
+  /// The number of elements of the array at a path; 0 if nothing is there, and empty if it is no array.
+  [[nodiscard]] std::optional<std::size_t> size_at(const std::string& path) const;
   /// Fills the command from the object at a path.
   void read(const std::string& path, google::protobuf::Message& command) const;
 

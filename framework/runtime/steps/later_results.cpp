@@ -1,11 +1,48 @@
 // The part of StepRunner that concerns steps whose result comes later.
 #include "contract/key_field.hpp"
 #include "contract/orchestration.hpp"
+#include "runtime/steps/personal_text.hpp"
 #include "runtime/steps/step_runner.hpp"
+
+#include <google/protobuf/util/message_differencer.h>
 
 #include <algorithm>
 
 namespace quadrille::runtime {
+namespace {
+
+/// The event itself, or the success that the step's late event holds.
+const google::protobuf::Message& success_in(const contract::Step& step, const google::protobuf::Message& event) {
+  if (event.GetTypeName() != step.late) return event;
+  return event.GetReflection()->GetMessage(event, event.GetDescriptor()->FindFieldByName("result"));
+}
+
+/// No field that both have set differs. A success that came at once often has other fields than that of its notice.
+bool are_consistent(const Part& part, const google::protobuf::Message& one, const google::protobuf::Message& other) {
+  const std::string type(one.GetTypeName());
+  if (type != other.GetTypeName()) return false;
+  // Parsing two messages in a row merges them, and the second one wins.
+  return google::protobuf::util::MessageDifferencer::Equals(
+      *part.parse(type, one.SerializeAsString() + other.SerializeAsString()),
+      *part.parse(type, other.SerializeAsString() + one.SerializeAsString()));
+}
+
+}  // namespace
+
+std::string StepRunner::objection_to(const Message& outcome) const {
+  if (has_nothing_new_) return {};
+  const auto& event = detail::unwrapped(outcome);
+  const auto* type = run_.part.model().find_event(std::string(event.GetTypeName()));
+  if (type == nullptr) return "it brings no event";
+  const auto* earlier = admission_.ruling().because;
+  const auto brings = "it brings " + type->short_name;
+  if (earlier == nullptr || earlier->type->failure || std::ranges::count(run_.step.emits(), earlier->type->name) == 0)
+    return type->failure ? "" : brings + " after its wait has ended";
+  if (type->failure) return brings + " after " + earlier->type->short_name;
+  const auto recorded = run_.part.parse(earlier->type->name, earlier->payload);
+  if (are_consistent(run_.part, success_in(run_.step, *recorded), success_in(run_.step, event))) return {};
+  return brings + " with other values than the recorded " + earlier->type->short_name;
+}
 
 MessagePtr StepRunner::as_late(MessagePtr outcome) const {
   const auto& event = detail::unwrapped(*outcome);
@@ -23,9 +60,18 @@ MessagePtr StepRunner::as_late(MessagePtr outcome) const {
 
 void StepRunner::withdraw_pending(const detail::StepCode& code) {
   for (const auto* pending : admission_.ruling().to_withdraw)
-    for (const auto& finisher : run_.part.declared().steps)
-      if (code.withdraw && !finisher.finishes.empty() && finisher.continues.front() == pending->type->name)
-        code.withdraw(run_.part.step(finisher.name).index, *run_.part.parse(pending->type->name, pending->payload));
+    for (const auto& finisher : run_.part.declared().steps) {
+      if (!code.withdraw || finisher.finishes.empty() || finisher.continues.front() != pending->type->name) continue;
+      const auto event = run_.part.parse(pending->type->name, pending->payload);
+      try {
+        code.withdraw(run_.part.step(finisher.name).index, *event);
+      } catch (const std::exception& error) {
+        // A success that still arrives is undone, so the saga need not wait for another try.
+        if (run_.database.has_failed()) throw;
+        log(detail::LogLevel::warn, "the saga goes on although " + pending->type->short_name +
+                                        " may not be withdrawn: " + without_personal(error.what(), *event));
+      }
+    }
 }
 
 void StepRunner::undo_late(const contract::Step& finisher, const Message& late, const detail::StepCode& code) {

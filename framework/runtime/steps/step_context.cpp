@@ -23,6 +23,7 @@ StepContext::StepContext(const PlannedStep& step, StepRunner& runner)
 
 AlreadyRecorded StepContext::already_recorded() {
   nothing_new_ = true;
+  runner_.note_nothing_new();
   return {};
 }
 
@@ -63,6 +64,7 @@ bool StepContext::hold(std::string_view resource, std::int64_t amount) {
 }
 
 std::int64_t StepContext::use_resource(Use kind, std::string_view resource, std::int64_t amount) const {
+  if (runner_.only_compares()) return kind == Use::place ? ResourceUse::placed : std::int64_t{kind == Use::add ? 1 : 0};
   return database().change({kind, std::string(resource), kind == Use::add ? "" : saga_id_, amount,
                             kind == Use::place ? hold_expiry() : TimePoint{}});
 }
@@ -171,6 +173,7 @@ void StepContext::set_timer(std::string_view timer_step, std::optional<std::chro
 }
 
 std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<const std::string> parameters) {
+  if (runner_.only_compares() && !shape_of(statement).only_reads()) return {};
   uses_sql_ = true;
   std::vector<Row> rows;
   try {

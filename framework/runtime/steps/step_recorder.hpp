@@ -21,6 +21,7 @@ struct RecordedRun {
   std::vector<Output> outputs;
   std::string error_class;
   std::string public_error;  ///< for its span: also without the personal data of its aggregates
+  std::string objection;     ///< StepRunner::objection()
   bool already_recorded = false;
   bool effects_known = true;  ///< false: its step record has only the error, and a rerun ignores it
 };

@@ -38,8 +38,12 @@ bool lets_clients_cancel(const google::protobuf::FileDescriptor& contract) {
 MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigger, Step& step,
                            const detail::StepCode& code) {
   auto outcome = run_code(entry, trigger, step, code);
-  if (!admission_.ruling().is_late) return outcome;
-  if (auto late = as_late(std::move(outcome))) return late;
+  if (only_compares_)
+    objection_ = objection_to(*outcome);
+  else if (!admission_.ruling().is_late)
+    return outcome;
+  else if (auto late = as_late(std::move(outcome)))
+    return late;
   static_cast<void>(step.already_recorded());
   return MessagePtr(entry.outcome->New());
 }
@@ -67,7 +71,9 @@ MessagePtr StepRunner::run_code(const detail::StepEntry& entry, const Message& t
   if (!run_.part.steps_obey_rules() && &declared == &run_.step) run_.part.step(declared.name).has_asked_rules = true;
   admission_.note_trigger(trigger);
   const auto verdict = admission_.verdict();
-  if (verdict == StepAdmission::Verdict::forbidden) {
+  only_compares_ = verdict == StepAdmission::Verdict::forbidden && !declared.finishes.empty();
+  if (verdict == StepAdmission::Verdict::forbidden && !only_compares_) {
+    objection_ = admission_.ruling().because == nullptr ? "a rival had decided first" : admission_.ruling().reason();
     auto refusal = repeated_refusal(declared, admission_.ruling(), entry);
     return refusal ? std::move(refusal) : skip();
   }
@@ -182,6 +188,11 @@ void StepRunner::log(detail::LogLevel level, std::string_view text) const {
 
 void StepRunner::send(detail::OutsideCall& call) {
   if (call.older) return call.older(&older());
+  if (only_compares_ && !call.is_read)
+    throw Error(Disposition::park,
+                "step " + run_.step.name + " would make a call although " + admission_.ruling().reason() +
+                    "; let it take its state, and return step.already_recorded() for a repeated notice",
+                ReasonClass::contract);
   calls_.prepare(call.answer_type);
   if (call.is_read) run_.database.defer_nothing();
   if (older_ && !call.is_read) older_->before_sending();
@@ -201,7 +212,7 @@ OlderRun& StepRunner::older_run() {
 StepDatabase& StepRunner::database() {
   if (calls_.is_within_call()) run_.database.defer_nothing();
   // Only the older signature runs although a rule forbids it.
-  return older_ || admission_.is_forbidden() ? older_run().database() : run_.database;
+  return older_ || (admission_.is_forbidden() && !only_compares_) ? older_run().database() : run_.database;
 }
 
 void StepRunner::step_returned() {

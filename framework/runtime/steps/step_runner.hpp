@@ -39,6 +39,12 @@ class StepRunner final : public detail::Runner {
   MessagePtr undo_each(const detail::StepEntry& entry, const Message& trigger,
                        const std::function<MessagePtr(const Message&)>& code);
   void note_no_code() override { has_code_ = false; }
+  void note_nothing_new() { has_nothing_new_ = true; }
+  /// The step finishes another one, and may record nothing more. Its code runs only to show whether its command
+  /// contradicts the recorded result, and must change nothing.
+  [[nodiscard]] bool only_compares() const { return only_compares_; }
+  /// Why the rules have kept the step from taking its input, as a clause. Empty if the step itself has decided.
+  [[nodiscard]] const std::string& objection() const { return objection_; }
 
   void before_call() override;
   [[nodiscard]] bool runs_command() const override { return run_.step.start == contract::Start::command; }
@@ -71,7 +77,9 @@ class StepRunner final : public detail::Runner {
   [[nodiscard]] const contract::Step& step_of(const detail::StepEntry& entry) const;
   [[nodiscard]] MessagePtr run_code(const detail::StepEntry& entry, const Message& trigger, Step& step,
                                     const detail::StepCode& code);
-  // These three are in later_results.cpp.
+  // These four are in later_results.cpp.
+  /// The objection to an outcome after only_compares(). Empty if that outcome brings nothing new.
+  [[nodiscard]] std::string objection_to(const Message& outcome) const;
   /// Turns a success into the step's late event. Null for any other outcome.
   [[nodiscard]] MessagePtr as_late(MessagePtr outcome) const;
   void withdraw_pending(const detail::StepCode& code);
@@ -85,6 +93,9 @@ class StepRunner final : public detail::Runner {
   std::unique_ptr<OlderRun> older_;
   std::optional<std::size_t> undone_index_;
   bool has_code_ = true;
+  bool has_nothing_new_ = false;
+  bool only_compares_ = false;
+  std::string objection_;
 };
 
 /// Of a Step that the runtime has made.

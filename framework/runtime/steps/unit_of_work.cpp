@@ -209,6 +209,7 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
     if (cause.recorded_at) tally_.triggered[running_step_].push_back(*cause.recorded_at);
     std::vector<google::protobuf::Message*> events;
     if (!context.nothing_new()) events = part_.events_of(step, *outcome);
+    tally_.runs.back()->objection = runner.objection();
     const auto objection = runner.review(events);
     if (objection.empty()) {
       result.recorded = conclude(step, events, cause, context);

@@ -27,22 +27,24 @@ std::string value_in(const google::protobuf::Message& event, const std::string& 
   return field != nullptr && contract::can_be_key(*field) ? string_field(event, name) : "";
 }
 
-/// The wait of a step that finishes another one. Only a success ends it, because money can arrive at any time. The
-/// notice of a success that the first step has returned at once counts as a repetition.
+/// The wait of a step that finishes another one opens with any event of that step. It never closes, because money can
+/// arrive at any time. The rules decide what the step may still record.
 Wait find_later_result(const Part& part, const PlannedStep& step, Transaction& transaction, const std::string& key,
                        const std::string& value) {
   const auto& first = *part.declared().find_step(step.declared->finishes);
-  const auto results = step.declared->emits();
+  const auto openers = first.emits();
   Wait wait;
   transaction.events().for_each(part.stream_of(key), [&](const Event& event) {
+    wait.has_events = true;
     for (const auto& message : part.read(event.type, event.payload)) {
       const std::string type(message->GetTypeName());
-      const bool matches = step.correlation.empty() || value_in(*message, step.correlation) == value;
-      const Cause cause{key, event.saga_id, event.id, event.hops, event.traceparent};
-      if (type == first.pending && matches) wait = {Wait::State::open, cause, ""};
-      if (std::ranges::count(results, type) == 0 || part.event_type(type).failure) continue;
-      if (matches || (wait.state == Wait::State::open && event.causation_id == wait.cause.id))
-        wait = {Wait::State::answered, cause, std::string(message->GetDescriptor()->name())};
+      if (std::ranges::count(openers, type) == 0) continue;
+      if (!step.correlation.empty() && value_in(*message, step.correlation) != value) continue;
+      if (type != first.pending && event.saga_id == wait.cause.saga_id) continue;
+      const auto fact = part.rules().fact_of(type, event.traceparent);
+      if (fact && fact->step != nullptr && fact->step != &first) continue;  // a rival has the same event
+      wait.state = Wait::State::open;
+      wait.cause = {key, event.saga_id, event.id, event.hops, event.traceparent};
     }
   });
   return wait;
@@ -71,7 +73,10 @@ Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transacti
   std::set<std::string> resumed;                      // the sagas that have recorded an event of `resumed_by`
   std::set<std::string> since_decision;               // the ids of the event that has decided, and of later ones
   bool can_resume = false;
+  bool is_its_round = step.correlation.empty();  // no later round has begun with another correlation value
+  bool has_events = false;
   transaction.events().for_each(stream, [&](const Event& event) {
+    has_events = true;
     for (const auto& message : part.read(event.type, event.payload)) {
       const std::string type(message->GetTypeName());
       if (std::ranges::count(emitted, type) > 0) runs[event.saga_id].insert(event.causation_id);
@@ -87,8 +92,9 @@ Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transacti
         if (rules.renewed_by.contains(type) && !since_decision.contains(event.causation_id)) continue;
         since_decision.insert(event.id);
       }
-      if (rules.opened_by.contains(type) &&
-          (step.correlation.empty() || string_field(*message, step.correlation) == value)) {
+      const bool opens = rules.opened_by.contains(type);
+      if (opens) is_its_round = step.correlation.empty() || string_field(*message, step.correlation) == value;
+      if (opens && is_its_round) {
         wait = {Wait::State::open, cause, ""};
         since_decision.clear();
         can_resume = !rules.resumed_by.empty() && !resumed.contains(event.saga_id);
@@ -103,10 +109,13 @@ Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transacti
       } else if ((known != nullptr && wait.state == Wait::State::unknown &&
                   (known->is_end() || rules.foreclosed_by.contains(type))) ||
                  (concerns_wait && wait.state == Wait::State::paused && rules.foreclosed_by.contains(type))) {
-        wait = {Wait::State::over, cause, std::string(message->GetDescriptor()->name())};
+        wait = {Wait::State::over, cause, std::string(message->GetDescriptor()->name()), wait.has_succeeded};
       }
+      wait.has_succeeded |= !opens && is_its_round && (by_key || event.saga_id == wait.cause.saga_id) &&
+                            std::ranges::count(emitted, type) > 0 && !part.event_type(type).failure;
     }
   });
+  wait.has_events = has_events;
   // After each repetition of a command, the steps that follow get idempotency keys of their own.
   if (const auto count = runs[wait.cause.saga_id].size();
       count > 0 && declared.start == contract::Start::command && !declared.cancels) {

@@ -18,6 +18,9 @@ struct Wait {
   State state = State::unknown;
   Cause cause;           ///< continues the saga of the newest awaited event
   std::string ended_by;  ///< short name of the event
+  /// The step's success is recorded, and the step cannot run to tell whether its input only repeats that.
+  bool has_succeeded = false;
+  bool has_events = false;  ///< the aggregate exists
 };
 
 /// The aggregate for `value`, the content of the input's key field; empty for an unknown correlation value.

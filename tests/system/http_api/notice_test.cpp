@@ -177,7 +177,7 @@ TEST_F(Notices, FailingStepIsRetriedThenParkedWithoutPersonalData) {
   EXPECT_EQ(as_owner("SELECT count(*) FROM quadrille.events WHERE type = 'quadrille.v1.StepResumed'"), "1");
 }
 
-TEST_F(Notices, FullStorageRefusesOnlyThoseThatWouldHaveToWait) {
+TEST_F(Notices, FullStorageRefusesNoticesUntilThereIsRoom) {
   as_owner(
       "INSERT INTO quadrille.waiting (consumer, message_id, category, key, version, state, reason, attempts, due_at, "
       "subject, headers, payload) SELECT 'sales/notices', n, '', '', 0, 4, '', 1, now(), '', '', '' "
@@ -186,8 +186,10 @@ TEST_F(Notices, FullStorageRefusesOnlyThoseThatWouldHaveToWait) {
   start();
   EXPECT_TRUE(quadrille::eventually([&] { return pay("early") == 503; }));
   open_sale("1");
-  EXPECT_EQ(pay("1", "e2"), 200);
-  EXPECT_EQ(history("1"), "Bought Requested Paid");
+  EXPECT_EQ(pay("1", "e2"), 503);
+  as_owner("DELETE FROM quadrille.waiting WHERE consumer = 'sales/notices'");
+  EXPECT_TRUE(quadrille::eventually([&] { return pay("1", "e2") == 200; }));
+  EXPECT_TRUE(reaches("1", "Bought Requested Paid"));
 }
 
 TEST_F(Notices, EachWantedElementOfAnArrayIsANotice) {
@@ -198,7 +200,8 @@ TEST_F(Notices, EachWantedElementOfAnArrayIsANotice) {
       {"id": 4, "kind": "instant", "transfer": {"sale_id": "d"}}]})";
   for (int i = 0; i < 2; ++i) EXPECT_THAT(deliver("/batch", body).body, HasSubstr("field cents must be"));
   EXPECT_THAT(deliver("/batch", R"({"live": false, "items": [{"kind": "credit"}]})").body, HasSubstr("ignored"));
-  EXPECT_THAT(deliver("/batch", R"({"items": {}})").body, HasSubstr("the member items is not an array"));
+  EXPECT_THAT(deliver("/batch", R"({"live": true, "items": {}})").body, HasSubstr("ignored"));
+  EXPECT_THAT(deliver("/brief", "{}").body, HasSubstr("the body is not an array"));
   EXPECT_EQ(as_owner("SELECT string_agg(key, ' ' ORDER BY key) FROM quadrille.waiting"), "a d");
 }
 

@@ -40,7 +40,8 @@ TEST_F(OrWaits, NoticeBringsTheResultOnce) {
   EXPECT_THAT(notify("processing"), HasSubstr("nothing new"));
   system.expect_state(saga, SagaState::running);
   EXPECT_EQ(notify("paid"), "accepted");
-  for (const auto* status : {"paid", "failed"}) EXPECT_THAT(notify(status), HasSubstr("nothing new"));
+  EXPECT_THAT(notify("paid"), HasSubstr("nothing new"));
+  EXPECT_THAT(notify("failed"), HasSubstr("it brings Declined after Charged"));
   system.when(message<Sign>("id: '1'"));
   system.advance(1h).expect_state(saga, SagaState::completed);
   EXPECT_EQ(system.count<Charged>(), 1);

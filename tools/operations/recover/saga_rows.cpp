@@ -16,7 +16,8 @@ namespace {
 
 void restore_correlation(const contract::Model& model, const contract::Step& waiting, const Event& event,
                          Transaction& transaction) {
-  if (std::ranges::count(waiting.continues, event.type) == 0) return;
+  const bool is_result = !waiting.finishes.empty() && std::ranges::count(waiting.emits(), event.type) > 0;
+  if (!is_result && std::ranges::count(waiting.continues, event.type) == 0) return;
   const auto* field = model.events.at(event.type).find_field(contract::correlation_field(model, waiting));
   google::protobuf::UnknownFieldSet payload;
   if (field == nullptr || !payload.ParseFromString(event.payload)) return;

@@ -1,0 +1,259 @@
+// Notice routes together with `or_waits` and the saga option `cancel`.
+#include "hire.steps.hpp"
+#include "operations/recover/saga_rows.hpp"
+#include "system/http_api/stall.hpp"
+
+#include <gmock/gmock.h>
+
+namespace hire {
+namespace {
+
+using quadrille::from;
+using ::testing::HasSubstr;
+
+/// The id of a hire says what its bank does.
+struct Garage : steps::Garage {
+  ChargeResult charge(const Booked& booked, Step& step) override {
+    step.call("charge", [&](const std::string&) {
+      if (loses_charges) throw quadrille::Unknown("charge");
+    });
+    auto pending = from<Pending>(booked);
+    pending.set_charge_id("ch_" + booked.id());
+    if (booked.id().starts_with("declined")) return step.refuse<Declined>("no funds", pending);
+    if (booked.id().starts_with("now")) return from<Charged>(pending);
+    return pending;
+  }
+  FinishChargeResult finish_charge(const Notice& notice, Step& step, const State& state) override {
+    if (notice.status() == "processing") return step.already_recorded();
+    if (notice.status() == "failed") return step.refuse<Declined>("the payment failed");
+    if (notice.status() == "authorized") step.call("capture", [&](const std::string&) { ++captures; });
+    if (notice.status() == "unreadable") throw std::runtime_error("not now");
+    step.query("UPDATE orders SET cents = cents + 1 WHERE id = 1");
+    step.give("takings", 1);
+    return from<Charged>(state.last<Pending>(), notice);
+  }
+  void withdraw_charge(const Pending& pending, Step& step) override {
+    step.call("bank", "withdraw", [&](const std::string&) {
+      if (pending.id() == "lost") throw quadrille::Unknown("withdraw");
+      if (pending.id() == "busy") throw quadrille::RetryAfter(std::chrono::hours(1), "too many requests");
+      if (pending.id() == "refused") throw quadrille::Error(quadrille::Disposition::park, "it has succeeded");
+    });
+  }
+  HandResult hand(const Charged&, Step&) override { return Handed{}; }
+  Refunded refund(const Charged&, Step& step) override {
+    step.call("refund", [&](const std::string&) { ++refunds; });
+    return {};
+  }
+
+  std::atomic<bool> loses_charges = false;
+  std::atomic<int> captures = 0;
+  std::atomic<int> refunds = 0;
+};
+
+class LaterResults : public stall::Stall {
+ protected:
+  LaterResults() {
+    const auto verify = [](const auto&) { return true; };
+    edge_ = {};
+    edge_.command<BookCar>("/hires", "Book");
+    edge_.command<CancelHire>("/cancel", "RequestCancel");
+    edge_.notice<Notice>("/bank", "FinishCharge",
+                         {.id = "data.*.id", .data = "data.*", .verify = verify, .when = {{"type", "batch"}}});
+    edge_.notice<Notice>("/bank", "FinishCharge", {.data = "data", .verify = verify, .when = {{"type", "single"}}});
+    edge_.notice<Notice>("/brief", "FinishCharge", {.data = "data", .verify = verify, .keep = std::chrono::seconds(1)});
+    edge_.notice<Notice>("/minor", "FinishCharge", {.data = "data", .verify = verify, .may_be_dropped = true});
+    settings_.first_retry = std::chrono::milliseconds(50);
+  }
+  ~LaterResults() override { stop(); }
+
+  httplib::Response post(const std::string& path, const nlohmann::json& body, const std::string& caller = "ada") {
+    const httplib::Headers headers{
+        {"Idempotency-Key", std::to_string(++requests_)}, {"X-User", caller}, {"Content-Type", "application/json"}};
+    return send({.method = "POST", .path = path, .headers = headers, .body = body.dump()});
+  }
+  void notify(const std::string& id, const std::string& status, const std::string& transfer = "",
+              const std::string& path = "/bank") {
+    const nlohmann::json data{{"charge_id", "ch_" + id}, {"status", status}, {"transfer", transfer}};
+    EXPECT_EQ(post(path, {{"type", "single"}, {"data", data}}).status, 200);
+  }
+  void book(const std::string& id, const std::string& awaited = "Pending") {
+    ASSERT_EQ(post("/hires", {{"id", id}}).status, 201);
+    ASSERT_TRUE(records(id, awaited));
+  }
+  bool reads(const std::string& query, const std::string& value) {
+    return quadrille::eventually([&] { return as_owner(query) == value; });
+  }
+  bool records(const std::string& id, const std::string& event) {
+    return reads("SELECT count(*) FROM quadrille.events WHERE key = '" + id + "' AND type = 'hire." + event + "'", "1");
+  }
+  /// The reasons of the parked notices, once no other notice is left.
+  std::string parked() {
+    const std::string notices = " FROM quadrille.waiting WHERE consumer = 'garage/notices'";
+    EXPECT_TRUE(reads("SELECT count(*)" + notices + " AND state <> 4", "0"));
+    return as_owner("SELECT coalesce(string_agg(key || ': ' || reason, ' ' ORDER BY key), '')" + notices);
+  }
+  std::string stuck_events() {
+    return as_owner("SELECT count(*) FROM quadrille.events WHERE type = 'quadrille.v1.StepStuck'");
+  }
+
+  Garage garage_;
+  int requests_ = 0;
+};
+
+TEST_F(LaterResults, OrdinaryNoticesParkNothingAndChangeNothingTwice) {
+  start(garage_);
+  notify("now-early", "paid");
+  book("now-early", "Handed");
+  book("now", "Handed");
+  notify("now", "paid", "t1");
+  book("declined", "Dropped");
+  notify("declined", "failed");
+  book("later");
+  for (const auto* status : {"processing", "paid", "paid", "processing"}) notify("later", status, "t2");
+  EXPECT_TRUE(records("later", "Handed"));
+  EXPECT_EQ(parked(), "");
+  EXPECT_EQ(stuck_events(), "0");
+  EXPECT_EQ(as_owner("SELECT cents FROM orders WHERE id = 1"), "11");
+  EXPECT_EQ(store_->begin()->quantities().find("takings").value().total, 1);
+  EXPECT_EQ(garage_.refunds, 0);
+}
+
+TEST_F(LaterResults, NoticeThatContradictsASuccessIsParked) {
+  start(garage_);
+  for (const auto* id : {"twice", "returned", "minor", "captured"}) {
+    book(id);
+    notify(id, "paid", "t1");
+    ASSERT_TRUE(records(id, "Handed"));
+  }
+  book("now", "Handed");
+  notify("twice", "paid", "t2");
+  for (const auto* id : {"returned", "now"}) notify(id, "failed");
+  notify("minor", "failed", "", "/minor");
+  notify("captured", "authorized", "t1");
+  const auto reasons = parked();
+  const std::string untaken = ": no step takes this notice, because it brings ";
+  EXPECT_THAT(reasons, HasSubstr("ch_twice" + untaken + "Charged with other values than the recorded Charged"));
+  EXPECT_THAT(reasons, HasSubstr("ch_returned" + untaken + "Declined after Charged"));
+  EXPECT_THAT(reasons, HasSubstr("ch_now" + untaken + "Declined after Charged"));
+  EXPECT_THAT(reasons, HasSubstr("ch_captured: step FinishCharge would make a call"));
+  EXPECT_THAT(reasons, ::testing::Not(HasSubstr("ch_minor")));
+  EXPECT_EQ(garage_.captures, 0);
+}
+
+TEST_F(LaterResults, SuccessAfterAnImmediateDeclineIsRefundedOnce) {
+  start(garage_);
+  book("declined", "Dropped");
+  for (const auto* status : {"failed", "paid", "paid"}) notify("declined", status, "t1");
+  EXPECT_EQ(parked(), "");
+  EXPECT_TRUE(records("declined", "LateChargeUndone"));
+  notify("declined", "paid", "t2");
+  EXPECT_THAT(parked(), HasSubstr("with other values than the recorded ChargedLate"));
+  EXPECT_EQ(garage_.refunds, 1);
+}
+
+TEST_F(LaterResults, FailedWithdrawalHoldsUpNeitherTheEndNorTheRefund) {
+  start(garage_);
+  for (const auto* id : {"refused", "busy", "lost"}) {
+    book(id);
+    EXPECT_LT(post("/cancel", {{"id", id}}).status, 300);
+    ASSERT_TRUE(records(id, "Dropped")) << id;
+    notify(id, "paid");
+    ASSERT_TRUE(records(id, "LateChargeUndone")) << id;
+  }
+  EXPECT_EQ(garage_.refunds, 3);
+  EXPECT_EQ(stuck_events(), "0");
+}
+
+TEST_F(LaterResults, NoticeOutlastsKeepWhileAChargeIsOpen) {
+  garage_.loses_charges = true;
+  start(garage_);
+  book("slow", "Booked");
+  ASSERT_TRUE(reads("SELECT count(*) FROM quadrille.calls", "1"));
+  notify("slow", "paid", "", "/brief");
+  notify("foreign", "paid", "", "/brief");
+  // No claim is this short, so each of them has been tried after its `keep`.
+  ASSERT_TRUE(
+      reads("SELECT count(*) FROM quadrille.waiting WHERE consumer = 'garage/notices' AND due_at > first_failed_at + "
+            "interval '1.2 s' AND due_at < now() + interval '10 s'",
+            "2"));
+  garage_.loses_charges = false;
+  EXPECT_TRUE(records("slow", "Handed"));
+  EXPECT_EQ(parked(), "");
+}
+
+TEST_F(LaterResults, NoticesOfOneKeyRunInTheOrderOfTheirArrival) {
+  start(garage_);
+  auto data = nlohmann::json::array();
+  const std::vector<std::string> ids{"a", "b", "c", "d", "e", "f", "g", "h"};
+  for (const auto& id : ids) {
+    if (id < "e") book(id);
+    for (const std::string status : {"paid", "failed"})
+      data.push_back({{"id", id + status}, {"charge_id", "ch_" + id}, {"status", status}});
+  }
+  EXPECT_EQ(post("/bank", {{"type", "batch"}, {"data", data}}).status, 200);
+  for (const auto& id : ids)
+    if (id >= "e") book(id);
+  EXPECT_THAT(parked(), HasSubstr("it brings Declined after Charged"));
+  EXPECT_EQ(as_owner("SELECT count(*) FROM quadrille.events WHERE type = 'hire.Charged'"), "8");
+}
+
+TEST_F(LaterResults, RetryingNoticeIsNotOvertakenAndAParkedOneIs) {
+  settings_.max_attempts = 3;
+  start(garage_);
+  book("1");
+  notify("1", "unreadable");
+  notify("1", "paid");
+  ASSERT_TRUE(records("1", "Charged"));
+  EXPECT_EQ(as_owner("SELECT state FROM quadrille.waiting WHERE reason = 'not now'"), "4");
+}
+
+TEST_F(LaterResults, ArrayRouteIgnoresTheOtherTypesAtItsAddress) {
+  start(garage_);
+  const nlohmann::json object{{"x", 1}};
+  EXPECT_THAT(post("/bank", {{"type", "customer.created"}, {"data", object}}).body, HasSubstr("ignored"));
+  EXPECT_THAT(post("/bank", {{"type", "batch"}, {"data", object}}).body, HasSubstr("the member data is not an array"));
+}
+
+TEST_F(LaterResults, CancelRouteTellsNothingAboutTheHireOfAnotherCaller) {
+  settings_.http_caller = "X-User";
+  edge_.caller_field<BookCar>("account");
+  edge_.access<Garage::Folded>(
+      [](const std::string& caller, const Garage::State& hire) { return caller == hire.last<Booked>().account(); });
+  start(garage_);
+  const auto as_bob = [&](const std::string& id) {
+    const auto response = post("/cancel", {{"id", id}}, "bob");
+    return std::tuple(response.status, response.body, response.get_header_value("Retry-After"));
+  };
+  const auto absent = as_bob("1");
+  const auto absent_too = as_bob("now");
+  EXPECT_EQ(std::get<0>(absent), 404);
+  book("1");
+  EXPECT_EQ(as_bob("1"), absent);
+  EXPECT_LT(post("/cancel", {{"id", "1"}}).status, 300);
+  ASSERT_TRUE(records("1", "Dropped"));
+  EXPECT_EQ(post("/cancel", {{"id", "1"}}).status, 200);
+  EXPECT_EQ(as_bob("1"), absent);
+  book("now", "Handed");
+  EXPECT_EQ(post("/cancel", {{"id", "now"}}).status, 410);
+  EXPECT_EQ(as_bob("now"), absent_too);
+}
+
+TEST_F(LaterResults, RecoveryRestoresTheReferenceOfAnImmediateResult) {
+  start(garage_);
+  book("now", "Handed");
+  book("declined", "Dropped");
+  as_owner("DELETE FROM quadrille.correlations");
+  const auto transaction = store_->begin();
+  for (const std::string id : {"now", "declined"}) {
+    const auto stream = part_->stream_of(id);
+    const auto events = transaction->events().load(std::span(&stream, 1)).at(stream);
+    const auto result =
+        std::ranges::find(events, id == "now" ? "hire.Charged" : "hire.Declined", &quadrille::Event::type);
+    quadrille::recover::restore_saga_rows(part_->model(), part_->declared(), *part_->step("Charge").declared,
+                                          std::vector{&*result}, *transaction);
+    EXPECT_EQ(transaction->sagas().correlated_key("charge_id", "ch_" + id), id);
+  }
+}
+
+}  // namespace
+}  // namespace hire
