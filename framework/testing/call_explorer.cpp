@@ -1,4 +1,5 @@
 #include "testing/call_faults.hpp"
+#include "testing/pending_payments.hpp"
 
 namespace quadrille::testing {
 namespace {
@@ -30,6 +31,7 @@ std::vector<std::span<const CallFault>> run_with_faults(const Story& story, cons
     faults += (faults.empty() ? "when '" : " and '") + request + "' is " + planned->second->name;
     return planned->second;
   });
+  PendingPayments payments(injected.world(), provider, {});
   std::vector<std::string> violations;
   try {
     try {

@@ -27,6 +27,7 @@ class CallFaults {
   void advance(std::chrono::milliseconds length);
   /// A fault may have left a command without a success.
   [[nodiscard]] bool needs_repair() const { return faults_ > 0; }
+  [[nodiscard]] World& world() { return world_; }
 
  private:
   FakeProvider::Fault fault_of(const std::string& key, const std::string& request);

@@ -101,6 +101,7 @@ ExploredRun::ExploredRun(Plan plan, const ExploreOptions& options, ExploreBudget
   system.impl_->director = this;
   world().broker().decide_fates(
       [this](const auto& consumer, const auto& message) { return fate_of(consumer, message); });
+  world().add_outsider([this](bool /*is_quiet*/) { return send_due_cancels(); });
 }
 
 const CallFault* ExploredRun::fault_of(const std::string& request, std::span<const CallFault> faults) {
@@ -123,6 +124,14 @@ TimePoint ExploredRun::end_of(const std::string& fault, std::chrono::millisecond
   const auto end = world().clock().now() + wait +
                    std::chrono::milliseconds(100) * (1 + (std::ranges::find(plan_, fault) - plan_.begin()));
   faults_end_ = std::max<TimePoint>(faults_end_, end);
+  return end;
+}
+
+TimePoint ExploredRun::delay_of(const std::string& what) {
+  TimePoint end{};
+  if (const auto fault = what + " a moment"; hits(fault)) end = end_of(fault, {});
+  for (const auto& [wait, name] : timeouts_)
+    if (const auto fault = what + " " + name; hits(fault)) end = std::max(end, end_of(fault, wait));
   return end;
 }
 
@@ -192,6 +201,30 @@ void ExploredRun::note(const StepRun& run) {
   if (!own.empty() && own.back() == line) return;  // another attempt
   own.push_back(line);
   story.push_back(line);
+  offer_cancel(run);
+}
+
+void ExploredRun::offer_cancel(const StepRun& run) {
+  const auto& part = world().actor(run.participant).role.part;
+  for (const auto& name : run.said) {
+    const auto& event = part.event_type(name);
+    for (const auto& step : part.declared().steps)
+      if (step.cancels && event.has_role(v1::SagaRole::START))
+        part.set_key(*(cancels_[run.saga_id] = part.parse(step.input, "")), run.key);
+    if (event.is_end()) cancels_.erase(run.saga_id);
+  }
+  const auto cancel = cancels_.find(run.saga_id);
+  if (cancel != cancels_.end() &&
+      hits(numbered("a client cancels the saga after " + run.participant + "." + run.step + " (" + run.key + ")")))
+    due_cancels_.push_back(std::move(cancels_.extract(cancel).mapped()));
+}
+
+bool ExploredRun::send_due_cancels() {
+  const auto commands = std::exchange(due_cancels_, {});
+  for (const auto& command : commands)
+    if (const auto refused = world().try_command(*command))
+      story.push_back("the cancellation is answered with " + std::to_string(refused->status));
+  return !commands.empty();
 }
 
 Witness::Outcome ExploredRun::run_step(const Role& role, int index, const google::protobuf::Message& trigger,
@@ -199,6 +232,7 @@ Witness::Outcome ExploredRun::run_step(const Role& role, int index, const google
   const auto& part = role.part;
   working_on_[part.name()] = step.saga_id();
   if (part.orchestrates()) return run_orchestrator(role, index, step, code);
+  if (payments_.is_notice(trigger)) return code(step);  // the provider decides whether it brings a failure
   const auto& declared = part.declared().steps.at(static_cast<std::size_t>(index));
   auto failures = declared.emits();
   const auto successes =

@@ -4,6 +4,7 @@
 #include "testing/call_faults.hpp"
 #include "testing/choreography_impl.hpp"
 #include "testing/explore_budget.hpp"
+#include "testing/pending_payments.hpp"
 #include "testing/table_audit.hpp"
 
 namespace quadrille::testing {
@@ -23,6 +24,8 @@ class ExploredRun final : Director {
   /// The budget has run out within the run, which has therefore thrown and shows nothing.
   [[nodiscard]] bool is_cut_short() const { return is_cut_short_; }
   [[nodiscard]] World& world() { return system.impl_->world; }
+
+  [[nodiscard]] std::vector<std::string> untaken_notices() const { return payments_.untaken_notices(); }
 
   Plan possible;
   std::vector<std::string> story;                         ///< faults and steps, in their order
@@ -45,6 +48,8 @@ class ExploredRun final : Director {
   bool hits(const std::string& fault);
   /// Faults that wait for the same time end in the order of the plan.
   [[nodiscard]] TimePoint end_of(const std::string& fault, std::chrono::milliseconds wait);
+  /// Offers the fault `what` with each timeout of the contract at its end. Returns when the planned ones are over.
+  [[nodiscard]] TimePoint delay_of(const std::string& what);
   /// Adds a number to the name from its second use on.
   [[nodiscard]] std::string numbered(const std::string& name);
   [[nodiscard]] Fate fate_of(const std::string& consumer, const Message& message);
@@ -53,6 +58,9 @@ class ExploredRun final : Director {
   [[nodiscard]] const CallFault* fault_of(const std::string& request, std::span<const CallFault> faults);
   [[nodiscard]] Witness::Outcome run_orchestrator(const Role& role, int index, Step& step, const Witness::Code& code);
   void note(const StepRun& run);
+  /// Offers the saga's cancel command after this step, if it has one.
+  void offer_cancel(const StepRun& run);
+  bool send_due_cancels();
   void note_commit(World::Actor& actor);
   /// How long a saga may take after its last fault.
   [[nodiscard]] std::chrono::milliseconds patience();
@@ -70,9 +78,16 @@ class ExploredRun final : Director {
   std::map<std::string, std::string> working_on_;  ///< by participant: the saga of its latest step
   /// By orchestrator and saga: since when it has done nothing but send commands after timeouts.
   std::map<std::pair<std::string, std::string>, TimePoint> unanswered_since_;
+  std::map<std::string, runtime::MessagePtr> cancels_;  ///< by saga, until it ends or its command is due
+  std::vector<runtime::MessagePtr> due_cancels_;
   TimePoint faults_end_{};
   CallFaults call_faults_{system, provider,
                           [this](const auto& request, auto faults) { return fault_of(request, faults); }};
+  PendingPayments payments_{world(),
+                            provider,
+                            {.hits = [this](const std::string& fault) { return hits(fault); },
+                             .delay_of = [this](const std::string& what) { return delay_of(what); },
+                             .note = [this](const std::string& line) { story.push_back(line); }}};
 };
 
 }  // namespace quadrille::testing

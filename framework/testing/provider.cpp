@@ -36,6 +36,13 @@ void FakeProvider::refund(const std::string& key, const std::string& charge_id) 
   receive(request);
 }
 
+void FakeProvider::finish(const std::string& charge_id, bool is_paid) {
+  const std::scoped_lock lock(mutex_);
+  auto* charge = find_entry(charge_id);
+  if (charge == nullptr) throw std::runtime_error("finish: the provider has no charge with the id '" + charge_id + "'");
+  if (charge->status == Status::pending) charge->status = is_paid ? Status::applied : Status::failed;
+}
+
 FakeProvider::Entry* FakeProvider::find_entry(const std::string& name) {
   const auto& id = aliases_.contains(name) ? aliases_.at(name) : name;
   const auto found = std::ranges::find_if(ledger_, [&](const Entry& entry) { return entry.id == id; });
@@ -56,6 +63,9 @@ void FakeProvider::check_change(const Request& request) {
   if (charge == nullptr || !charge->is_charge)
     throw Error(Disposition::park, "the provider has no charge with the id '" + id + "'");
   if (const auto known = keys_.find(request.entry.key); known != keys_.end() && known->second.answer) return;
+  if (request.kind == Route::Kind::withdrawal) return;
+  require(charge->status == Status::applied,
+          "the charge " + id + " has not been paid; withdraw it while it is pending");
   const bool refunds = request.kind == Route::Kind::refund;
   require(refunds || held_.contains(charge->id), id + " is not a hold, or has been captured; refund it instead");
   require(!refunds || !held_.contains(charge->id), "the hold " + id + " has not been captured; void it instead");
@@ -121,11 +131,15 @@ void FakeProvider::apply(const Request& request) {
     aliases_.try_emplace(entry.key, entry.id);
     if (request.kind == Route::Kind::hold) held_.insert(entry.id);
     if (!request.name.empty()) aliases_[request.name] = entry.id;
+    if (request.has_notice) notified_.push_back(entry.id);
     return ledger_.push_back(std::move(entry));
   }
   auto* charge = find_entry(request.reverses);
   if (charge == nullptr) return;
-  if (request.kind == Route::Kind::capture) {
+  if (request.kind == Route::Kind::withdrawal) {
+    if (charge->status == Status::pending) charge->status = Status::withdrawn;
+    if (charge->status == Status::applied && request.is_declined_if_paid) keys_.at(entry.key).answer = "";
+  } else if (request.kind == Route::Kind::capture) {
     keys_.at(entry.key).answer = "cap_" + charge->id;
     aliases_["cap_" + charge->id] = charge->id;
     charge->amount = request.part.value_or(charge->amount);
@@ -153,13 +167,28 @@ std::int64_t FakeProvider::balance() const {
   std::int64_t sum = 0;
   const std::scoped_lock lock(mutex_);
   for (const auto& entry : ledger_)
-    if (!held_.contains(entry.id)) sum += rest_of(entry) - entry.amount * entry.reversals;
+    if (!held_.contains(entry.id) && entry.status == Status::applied)
+      sum += rest_of(entry) - entry.amount * entry.reversals;
   return sum;
 }
 
 std::size_t FakeProvider::requests() const {
   const std::scoped_lock lock(mutex_);
   return requests_;
+}
+
+std::string FakeProvider::problem_of(const Entry& charge, SagaState state) const {
+  const auto is_kept = [](const Entry& entry) {
+    return entry.is_charge && entry.status == Status::applied && entry.reversals == 0;
+  };
+  if (charge.status == Status::pending) return "is still pending";
+  if (state == SagaState::cancelled)
+    return !is_kept(charge) ? "" : refunded_.contains(charge.id) ? "was only partly reversed" : "was not reversed";
+  if (is_kept(charge)) return held_.contains(charge.id) ? "was never captured" : "";
+  // A saga may go on with another try when a payment fails or is too late.
+  const bool has_other_try = std::ranges::count(notified_, charge.id) > 0 && std::ranges::any_of(ledger_, is_kept);
+  if (has_other_try || charge.status == Status::withdrawn) return "";
+  return charge.status == Status::failed ? "has failed" : "was reversed";
 }
 
 std::vector<std::string> FakeProvider::violations(const std::function<SagaState(const std::string&)>& state_of) const {
@@ -173,19 +202,15 @@ std::vector<std::string> FakeProvider::violations(const std::function<SagaState(
     if (is_new) saga->second = state_of(saga->first);
     const auto state = saga->second;
     std::ostringstream problem;
-    if (const auto [first, is_first] = key_by_request.try_emplace(entry.request, entry.key); !is_first)
-      problem << "was applied twice, first under the key " << first->second;
+    const bool is_applied = entry.status == Status::applied;
+    if (is_applied && !key_by_request.try_emplace(entry.request, entry.key).second)
+      problem << "was applied twice, first under the key " << key_by_request.at(entry.request);
     else if (entry.reversals > 1)
       problem << "was reversed " << entry.reversals << " times";
     else if (state != SagaState::completed && state != SagaState::cancelled)
       problem << "was applied, and its saga is " << state;
-    else if (entry.is_charge && (entry.reversals > 0) != (state == SagaState::cancelled))
-      problem << (entry.reversals > 0            ? "was reversed"
-                  : refunded_.contains(entry.id) ? "was only partly reversed"
-                                                 : "was not reversed")
-              << ", and its saga is " << state;
-    else if (held_.contains(entry.id) && state == SagaState::completed)
-      problem << "was never captured, and its saga is " << state;
+    else if (const auto wrong = entry.is_charge ? problem_of(entry, state) : ""; !wrong.empty())
+      problem << wrong << ", and its saga is " << state;
     if (!problem.str().empty()) found.push_back("'" + entry.request + "' (key " + entry.key + ") " + problem.str());
   }
   return found;

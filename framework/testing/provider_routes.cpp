@@ -29,7 +29,7 @@ std::optional<std::int64_t> amount_in(const nlohmann::json& body, const FakeProv
 
 std::string recorded_answer(const FakeProvider::Members& members, const std::string& id) {
   if (id.empty()) return std::string(detail::declined_word) + " " + members.decline;
-  auto answer = nlohmann::json::parse(members.success);
+  auto answer = nlohmann::json::parse(members.pending.empty() ? members.success : members.pending);
   auto pointer = "/" + members.id;
   std::ranges::replace(pointer, '.', '/');
   answer[nlohmann::json::json_pointer(pointer)] = id;
@@ -77,6 +77,19 @@ FakeProvider& FakeProvider::deletes(const std::string& path, Members members) {
   return refunds(path, std::move(members));
 }
 
+FakeProvider& FakeProvider::withdraws(const std::string& path, Members members) {
+  return add_route(path, {.kind = Route::Kind::withdrawal, .members = std::move(members)});
+}
+
+FakeProvider& FakeProvider::notifies(const google::protobuf::Message& paid, const google::protobuf::Message& failed) {
+  const std::scoped_lock lock(mutex_);
+  paid_notice_.reset(paid.New());
+  paid_notice_->CopyFrom(paid);
+  failed_notice_.reset(failed.New());
+  failed_notice_->CopyFrom(failed);
+  return *this;
+}
+
 FakeProvider& FakeProvider::responds(const std::string& path, Response response) {
   const std::scoped_lock lock(mutex_);
   responses_.emplace(path, std::move(response));
@@ -86,6 +99,11 @@ FakeProvider& FakeProvider::responds(const std::string& path, Response response)
 FakeProvider& FakeProvider::add_route(const std::string& path, Route route) {
   if (!nlohmann::json::parse(route.members.success, nullptr, false).is_object())
     throw std::runtime_error("the FakeProvider's `success` for " + path + " is not a JSON object");
+  if (const auto& pending = route.members.pending;
+      !pending.empty() && (!nlohmann::json::parse(pending, nullptr, false).is_object() ||
+                           (route.kind != Route::Kind::charge && route.kind != Route::Kind::hold)))
+    throw std::runtime_error("the FakeProvider's `pending` for " + path +
+                             " must be a JSON object, and belong to a charge or hold");
   const std::scoped_lock lock(mutex_);
   routes_.insert_or_assign(path, std::move(route));
   return *this;
@@ -125,7 +143,8 @@ FakeProvider::Request FakeProvider::request_for(const std::string& key, const de
                .recorded = [names](const std::string& id) { return recorded_answer(names, id); },
                .kind = route.kind,
                .part = amount,
-               .may_be_partial = names.partial};
+               .may_be_partial = names.partial,
+               .is_declined_if_paid = names.decline_status != 0};
   if (route.kind == Route::Kind::charge || route.kind == Route::Kind::hold) {
     if (!amount && !names.amount.empty())
       refuse_request(request,
@@ -133,6 +152,7 @@ FakeProvider::Request FakeProvider::request_for(const std::string& key, const de
                          "' or decimal amount; name it with charges(PATH, {.amount = NAME}), or use creates(PATH)");
     sent.entry.amount = amount.value_or(0);
     sent.entry.is_charge = true;
+    if (!names.pending.empty()) sent.entry.status = Status::pending;
     if (names.amount.empty() && !request.values.empty()) sent.name = request.values.back();
   } else if (route.kind != Route::Kind::send) {
     const auto* charge = find_member(body, names.charge);
@@ -162,7 +182,9 @@ bool FakeProvider::reports_progress(const std::string& key) {
 std::string FakeProvider::answer_client(const std::string& key, const detail::ProviderRequest& request) {
   if (const auto response = next_response(request)) return request.receive(*response);
   if (key.empty()) return answer_read(request);
-  const auto route = route_of(request);
+  auto route = route_of(request);
+  const bool has_notice = !route.members.pending.empty();
+  if (has_notice && is_paid_at_once_ && is_paid_at_once_(request.text)) route.members.pending.clear();
   const auto& members = route.members;
   // The ledger may have no entry that shows such a fault.
   const auto report = [&](const std::string& problem) {
@@ -180,7 +202,8 @@ std::string FakeProvider::answer_client(const std::string& key, const detail::Pr
     }
     report("the Provider takes `in_progress` for an answer; let its judge return unknown");
   }
-  const auto sent = request_for(key, request, route);
+  auto sent = request_for(key, request, route);
+  sent.has_notice = has_notice;
   if (route.kind != Route::Kind::charge && route.kind != Route::Kind::hold && route.kind != Route::Kind::send)
     check_change(sent);
   const auto id = receive(sent);

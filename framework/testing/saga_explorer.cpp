@@ -54,6 +54,7 @@ std::vector<std::string> problems_of(ExploredRun& run, const ExploreOptions& opt
     for (auto& violation : run.provider.violations([&](const std::string& saga) { return run.system.state(saga); }))
       problems.push_back(std::move(violation));
   }
+  for (auto& notice : run.untaken_notices()) problems.push_back(std::move(notice));
   if (options.invariant && !options.invariant(run.system)) problems.emplace_back("the invariant does not hold");
   return problems;
 }

@@ -18,6 +18,22 @@
 namespace quadrille::testing {
 namespace {
 
+struct Stopped : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+/// Adds one to a count while it lives.
+class Counted {
+ public:
+  explicit Counted(int& count) : count_(count) { ++count_; }
+  ~Counted() { --count_; }
+  Counted(const Counted&) = delete;
+  Counted& operator=(const Counted&) = delete;
+
+ private:
+  int& count_;
+};
+
 TimePoint next_job(const World::Instance& instance, const VirtualClock& clock) {
   const auto next = instance.loops ? instance.loops->engine().next_start() : std::nullopt;
   return next ? clock.time_of(*next) : TimePoint::max();
@@ -171,14 +187,23 @@ bool World::has_work(const Instance& instance, Loop loop) {
   return false;
 }
 
+bool World::let_outsiders_act(bool is_quiet) {
+  // A step or command that sleeps lets time pass, and so gets here before it has ended.
+  if (acting_ != nullptr || commands_ > 0) return false;
+  return std::ranges::any_of(outsiders_, [&](const Outsider& outsider) { return outsider(is_quiet); });
+}
+
 void World::settle() {
   for (auto before = changes();; before = changes()) {
+    let_outsiders_act(false);
     for (const auto& instance : instances_)
       for (const auto loop : all_loops) {
         if (!instance->loops || instance->busy || instance->frozen || clock_.now() < instance->paused_until) break;
-        if (has_work(*instance, loop)) step(*instance, loop);
+        if (!has_work(*instance, loop)) continue;
+        step(*instance, loop);
+        let_outsiders_act(false);
       }
-    if (changes() == before) return;
+    if (changes() == before && !let_outsiders_act(true)) return;
   }
 }
 
@@ -202,6 +227,7 @@ std::optional<TimePoint> World::next_moment() {
   const auto note = [&](TimePoint time) {
     if (time > clock_.now()) next = std::min(next, time);
   };
+  for (const auto time : wakes_) note(time);
   if (const auto due = broker_.next_redelivery()) note(clock_.time_of(*due));
   for (const auto& actor : actors_) {
     if (const auto due = actor->store.next_timer()) note(*due);
@@ -235,7 +261,8 @@ std::string World::command(const google::protobuf::Message& command) {
       const auto place =
           std::ranges::find_if(actor->instances, [&](auto i) { return instances_[i]->loops != nullptr; });
       if (place == actor->instances.end())
-        throw std::runtime_error("when: " + actor->role.part.name() + " is stopped and accepts no command");
+        throw Stopped("when: " + actor->role.part.name() + " is stopped and accepts no command");
+      const Counted under_way(commands_);
       const runtime::CommandRequest request{
           .idempotency_key = new_uuid(), .hash = type, .trace_context = next_traceparent("")};
       const auto send = [&] {
@@ -253,6 +280,15 @@ std::string World::command(const google::protobuf::Message& command) {
       return body.fields().at("saga_id").string_value();
     }
   throw std::runtime_error("when: " + type + " is not a command of any participant in this test");
+}
+
+std::optional<World::Refused> World::try_command(const google::protobuf::Message& message) try {
+  command(message);
+  return std::nullopt;
+} catch (const Refused& refused) {
+  return refused;
+} catch (const Stopped& stopped) {
+  return Refused(503, stopped.what());
 }
 
 std::vector<Event> World::recorded(const std::string& saga_id) {

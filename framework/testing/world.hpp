@@ -18,6 +18,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -98,6 +99,12 @@ class World : public runtime::Stopper {
   [[nodiscard]] bool has_work(const Instance& instance, Loop loop);
   /// One step of one loop. False when the instance ended with a Crash.
   bool step(Instance& instance, Loop loop);
+  /// Something outside the participants, which settle() lets act between their steps. It returns whether it has acted.
+  /// `is_quiet`: the participants have nothing left to do at this time.
+  using Outsider = std::function<bool(bool is_quiet)>;
+  void add_outsider(Outsider outsider) { outsiders_.push_back(std::move(outsider)); }
+  /// Lets advance() stop at this time, for an outsider.
+  void wake_at(TimePoint time) { wakes_.insert(time); }
   /// Steps all who can until nothing changes any more. Time stands still.
   void settle();
   /// Everything that is due until then, each at its time.
@@ -113,6 +120,8 @@ class World : public runtime::Stopper {
   };
   /// Runs a command's step at the first running instance of its participant, as an edge does; the saga's id.
   std::string command(const google::protobuf::Message& command);
+  /// The same for an outsider: the refusal, if there is one. A participant that is stopped refuses with 503.
+  [[nodiscard]] std::optional<Refused> try_command(const google::protobuf::Message& command);
 
   /// All events of a saga, or of all, as they were recorded: by time, then by distance from the beginning.
   [[nodiscard]] std::vector<Event> recorded(const std::string& saga_id = {});
@@ -129,6 +138,7 @@ class World : public runtime::Stopper {
  private:
   void stop_because(const std::string& reason) override { stopped_because_ = reason; }
   void throw_if_stopped() const;
+  bool let_outsiders_act(bool is_quiet);
   Instance& add_instance(std::size_t actor, Role* version);
   [[nodiscard]] std::optional<std::chrono::milliseconds> go_round(Instance& instance, Loop loop);
 
@@ -141,6 +151,9 @@ class World : public runtime::Stopper {
   std::string stopped_because_;
   bool crash_is_due_ = false;
   bool restarts_ = false;
+  std::vector<Outsider> outsiders_;
+  std::set<TimePoint> wakes_;
+  int commands_ = 0;  ///< that are under way
 };
 
 }  // namespace quadrille::testing

@@ -30,8 +30,9 @@ struct Explored {
 };
 
 /// Runs `story` again and again with faults: a participant or a command that misses a timeout, a refusal, duplicates,
-/// another order across streams, and the faults of explore_calls(). The story adds the participants and sends the
-/// commands, and expects nothing.
+/// another order across streams, the saga's cancel command after any step, and the faults of explore_calls(). With
+/// FakeProvider::notifies(), a payment also fails or stays pending, and its notice comes early, late or twice. The
+/// story adds the participants and sends the commands, and expects nothing.
 ///
 /// After each run, every saga must have ended and kept its contract, no hold or parked message may be left, and a
 /// cancelled saga must have left the resources, the named tables and the provider as they were. Otherwise it throws

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <set>
@@ -76,7 +77,8 @@ class FakeProvider {
     std::map<std::string, std::string> headers{};  ///< of a success
     std::optional<Response> in_progress{};         ///< answers the first resend of a late call
     bool partial = false;                          ///< a refund or capture may have a smaller amount
-    int decimals = 0;  ///< the ledger counts in these decimal places; an amount with a point has at least two
+    int decimals = 0;       ///< the ledger counts in these decimal places; an amount with a point has at least two
+    std::string pending{};  ///< of a charge that finishes later: the rest of its answer, in place of `success`
   };
   /// These say what a Provider's request to `path` does. Write the path as the step does, with its `{}`. A method
   /// may precede it, as in "DELETE /records/{}".
@@ -90,6 +92,13 @@ class FakeProvider {
   /// Like charges() and refunds(), for a resource that has no amount. The last value of its path names it too.
   FakeProvider& creates(const std::string& path, Members members = usual_members());
   FakeProvider& deletes(const std::string& path, Members members = usual_members());
+  /// Stops a pending charge. One that is already paid stays paid, and gets the decline if that has a status.
+  FakeProvider& withdraws(const std::string& path, Members members = usual_members());
+  /// The commands that report the result of a charge with `pending`. A `{}` in their texts becomes the charge's id.
+  /// The explorers then finish each such charge, and send its notice.
+  FakeProvider& notifies(const google::protobuf::Message& paid, const google::protobuf::Message& failed);
+  /// Lets a pending charge succeed or fail, without a notice. Does nothing if it has finished or is withdrawn.
+  void finish(const std::string& charge_id, bool is_paid);
   /// The next request to `path` gets this response, and is not applied. Several responses are used in turn.
   FakeProvider& responds(const std::string& path, Response response);
   /// Provider::get() receives this body for `path`, or is_missing() without one. A path with its values precedes one
@@ -103,6 +112,7 @@ class FakeProvider {
     return *this;
   }
 
+  enum class Status : std::uint8_t { applied, pending, failed, withdrawn };
   struct Entry {
     std::string key;
     std::string request;
@@ -110,10 +120,11 @@ class FakeProvider {
     bool is_charge = false;
     std::uint32_t reversals = 0;
     std::string id{};
+    Status status = Status::applied;
   };
   /// The applied charges and sends, oldest first.
   [[nodiscard]] std::vector<Entry> ledger() const;
-  /// The sum of the charges and captures, less their refunds.
+  /// The sum of the paid charges and the captures, less their refunds.
   [[nodiscard]] std::int64_t balance() const;
   /// How many requests have come, with repetitions.
   [[nodiscard]] std::size_t requests() const;
@@ -126,7 +137,7 @@ class FakeProvider {
 
  private:
   struct Route {
-    enum class Kind : std::uint8_t { charge, refund, send, hold, capture, release } kind;
+    enum class Kind : std::uint8_t { charge, refund, send, hold, capture, release, withdrawal } kind;
     Members members;
   };
   struct Request {
@@ -137,6 +148,8 @@ class FakeProvider {
     std::optional<std::int64_t> part{};  ///< its amount
     bool may_be_partial = false;
     std::string name{};  ///< by which a later request may name this one
+    bool has_notice = false;
+    bool is_declined_if_paid = false;  ///< of a withdrawal
   };
   struct Key {
     std::string request;
@@ -147,6 +160,7 @@ class FakeProvider {
     std::function<std::string(const std::string& id)> recorded{};
   };
   friend class CallFaults;
+  friend class PendingPayments;
   std::string receive(const Request& request);
   void apply(const Request& request);
   [[nodiscard]] static Members usual_members() { return {}; }
@@ -162,6 +176,8 @@ class FakeProvider {
   [[nodiscard]] std::int64_t rest_of(const Entry& charge) const;
   /// Refuses a refund, capture or void that does not fit its charge.
   void check_change(const Request& request);
+  /// What is wrong with a charge of a saga that has ended in this state, or an empty text.
+  [[nodiscard]] std::string problem_of(const Entry& charge, SagaState state) const;
 
   mutable std::mutex mutex_;
   Faults faults_;
@@ -179,6 +195,11 @@ class FakeProvider {
   std::map<std::string, std::int64_t> refunded_;  ///< by id, until the partial refunds add up to a reversal
   std::set<std::string> partial_refunds_;         ///< their requests
   std::set<std::string> told_in_progress_;        ///< keys
+  std::vector<std::string> notified_;             ///< the ids of the charges that have a notice, oldest first
+  std::unique_ptr<google::protobuf::Message> paid_notice_;
+  std::unique_ptr<google::protobuf::Message> failed_notice_;
+  /// Set by the explorer: whether this request succeeds at once, although its route has `pending`.
+  std::function<bool(const std::string& request)> is_paid_at_once_;
   std::multimap<std::string, Response> responses_;
   std::map<std::string, Route> routes_;
   std::map<std::string, std::optional<std::string>> reads_;
