@@ -1,7 +1,7 @@
 # The examples of framework/docs/guides/patterns.md.
 quadrille_contract(manual_contracts
-  PROTOS board.proto booking.proto cart.proto holiday.proto invoice.proto lending.proto
-         offer.proto transfer.proto)
+  PROTOS aftersale.proto board.proto booking.proto cart.proto holiday.proto invoice.proto lending.proto
+         offer.proto subscription.proto transfer.proto)
 target_include_directories(manual_contracts INTERFACE ${PROJECT_SOURCE_DIR}/services)
 
 # The example of framework/docs/guides/timeouts.md.

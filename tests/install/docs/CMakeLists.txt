@@ -5,4 +5,4 @@ quadrille_tests(docs_tests IN system_test
 
 quadrille_tests(example_tests IN system_test
   SOURCES examples_test.cpp overrides_test.cpp
-  DEPS manual_contracts quadrille::orchestrator quadrille::testing OpenSSL::Crypto)
+  DEPS manual_contracts quadrille::orchestrator quadrille::provider quadrille::testing OpenSSL::Crypto)

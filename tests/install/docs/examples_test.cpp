@@ -1,11 +1,13 @@
 // The complete examples of patterns.md and orchestration.md do what the pages say.
 #include "page_blocks.hpp"
+#include "patterns/aftersale.hpp"
 #include "patterns/booking.hpp"
 #include "patterns/cart.hpp"
 #include "patterns/holiday.hpp"
 #include "patterns/invoice.hpp"
 #include "patterns/lending.hpp"
 #include "patterns/offer.hpp"
+#include "patterns/subscription.hpp"
 #include "patterns/transfer.hpp"
 #include "quadrille/testing.hpp"
 #include "quadrille/testing/explore.hpp"
@@ -123,6 +125,53 @@ TEST(ManualExamples, InvoiceIsChargedThreeTimesAtMost) {
   billing.expect_state(late, SagaState::completed);
   billing.expect_state(never, SagaState::cancelled);
   EXPECT_THAT(billing.said(never), testing::Contains("invoices.Declined").Times(3));
+}
+
+TEST(ManualExamples, SubscriptionGetsThreeTriesInEachPeriod) {
+  using namespace subscription;
+  using std::chrono::days;
+  Choreography billing;
+  const auto saga = billing.add<Plans>().when(message<OpenPlan>("plan_id: '1' account: 'ada' cents: 300"));
+  billing.advance(1h);
+  for (int period = 1; period <= 3; ++period) {
+    billing.advance(days(1)).resource("plans", "balance/ada", 300).advance(days(31));
+    EXPECT_EQ(billing.count<Paid>(), period);
+  }
+  billing.expect_state(saga, SagaState::running);
+  billing.advance(days(2)).expect_state(saga, SagaState::cancelled);
+  EXPECT_EQ(billing.count<Declined>(), 3 * 2 + 3);
+}
+
+TEST(ManualExamples, SubscriptionEndsWithoutAFurtherCharge) {
+  using namespace subscription;
+  using std::chrono::days;
+  Choreography billing;
+  billing.add<Plans>().resource("plans", "balance/ada", 900);
+  const auto paying = billing.when(message<OpenPlan>("plan_id: '1' account: 'ada' cents: 300"));
+  const auto declined = billing.when(message<OpenPlan>("plan_id: '2' account: 'bob' cents: 300"));
+  billing.when(message<ClosePlan>("plan_id: '2'"));
+  billing.resource("plans", "balance/bob", 300).advance(days(45)).when(message<ClosePlan>("plan_id: '1'"));
+  billing.advance(days(14)).expect_state(paying, SagaState::running);
+  billing.advance(days(2)).expect_state(paying, SagaState::completed);
+  billing.expect_state(declined, SagaState::cancelled);
+  EXPECT_EQ(billing.free("plans", "balance/ada"), 300);
+  EXPECT_EQ(billing.free("plans", "balance/bob"), 300);
+}
+
+TEST(ManualExamples, ReturnsPayBackAtMostTheCharge) {
+  using namespace aftersale;
+  quadrille::testing::FakeProvider bank;
+  bank.refunds("/refunds", {.partial = true});
+  Choreography shop;
+  shop.add<Sales>().add<Returns>().add<Payments>();
+  shop.expect_state(shop.when(message<PlaceOrder>("order_id: '1' cents: 500")), SagaState::completed);
+  const auto open = [&](const std::string& fields) { return shop.state(shop.when(message<OpenReturn>(fields))); };
+  EXPECT_EQ(open("return_id: 'a' order_id: '1' cents: 200"), SagaState::completed);
+  EXPECT_EQ(open("return_id: 'b' order_id: '1' cents: 200"), SagaState::completed);
+  EXPECT_EQ(open("return_id: 'c' order_id: '1' cents: 101"), SagaState::cancelled);
+  EXPECT_EQ(open("return_id: 'd' order_id: '2' cents: 1"), SagaState::cancelled);
+  EXPECT_EQ(open("return_id: 'e' order_id: '1'"), SagaState::cancelled);
+  EXPECT_EQ(bank.balance(), 100);
 }
 
 TEST(ManualExamples, RenewalMovesOneTimerAndCancelsTheOther) {
