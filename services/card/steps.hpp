@@ -2,6 +2,7 @@
 
 #include "card.steps.hpp"
 #include "quadrille/provider.hpp"
+#include "quadrille/signature.hpp"
 
 #include <algorithm>
 
@@ -15,6 +16,7 @@ struct Order : steps::Order {
         if (line.item().empty() || line.count() == 0) return "set item and count in each line";
       return std::nullopt;
     });
+    edge.command<CancelOrder>("/orders/cancel", "RequestCancel");
     edge.list<OrdersOf, OrderRow>(
         "/orders", "SELECT order_id, cents, status, reason FROM orders WHERE account = $1 ORDER BY number DESC");
   }
@@ -40,15 +42,37 @@ struct Order : steps::Order {
 
 struct Payment : steps::Payment {
   quadrille::Provider bank{"bank"};
+  quadrille::Secret key{"bank-webhook-key", "Without it, webhooks are refused", quadrille::Secret::Need::optional};
+
+  void routes(quadrille::Edge& edge) const override {
+    const auto verify = quadrille::hmac_signature(key, "X-Signature");
+    edge.notice<PaymentNotice>("/bank", "FinishCharge", {.id = "id", .data = "data", .verify = verify});
+  }
+
+  static auto book(const PaymentPending& payment, Step& step) {
+    step.query("INSERT INTO payments (order_id, charge_id, cents) VALUES ($1, $2, $3)", step.key(), payment.charge_id(),
+               payment.cents());
+    return quadrille::from<PaymentCharged>(payment);
+  }
 
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
     const auto charge = bank.post(step, "/charges", {{"amount", order.cents()}, {"order", order.order_id()}});
-    if (charge.is_declined()) return step.refuse<PaymentDeclined>(charge.text("error.message"));
-    auto charged = quadrille::from<PaymentCharged>(order);
-    charged.set_charge_id(charge.text("id"));
-    step.query("INSERT INTO payments (order_id, charge_id, cents) VALUES ($1, $2, $3)", order.order_id(),
-               charged.charge_id(), order.cents());
-    return charged;
+    auto payment = quadrille::from<PaymentPending>(order);
+    payment.set_charge_id(charge.text(charge.is_declined() ? "error.charge" : "id"));
+    if (charge.is_declined()) return step.refuse<PaymentDeclined>(charge.text("error.message"), payment);
+    if (charge.has("status") && charge.text("status") != "succeeded") return payment;
+    return book(payment, step);
+  }
+
+  FinishChargeResult finish_charge(const PaymentNotice& notice, Step& step, const State& state) override {
+    if (notice.status() == "succeeded")
+      return book(quadrille::from<PaymentPending>(state.last<PaymentPending>(), notice), step);
+    if (notice.status() == "failed") return step.refuse<PaymentDeclined>("the payment failed");
+    return step.already_recorded();  // the wait goes on
+  }
+
+  void withdraw_charge(const PaymentPending& payment, Step& step) override {
+    bank.post(step, {"/charges/{}/cancel", payment.charge_id()});
   }
 
   PaymentRefunded refund(const PaymentCharged& charged, Step& step, const ShipmentRefused& refused) override {

@@ -16,6 +16,16 @@ using Rows = std::vector<quadrille::Step::Row>;
 constexpr const char* books_and_pens = "lines { item: 'book' count: 2 } lines { item: 'pen' count: 5 }";
 constexpr const char* books_and_lamp = "lines { item: 'book' count: 2 } lines { item: 'lamp' count: 1 }";
 
+PaymentNotice notice(const std::string& charge_id, const std::string& status) {
+  return message<PaymentNotice>("charge_id: '" + charge_id + "' status: '" + status + "'");
+}
+
+/// The bank answers each charge as pending, and reports its result in a notice.
+void finish_later(FakeProvider& bank) {
+  bank.charges("/charges", {.pending = R"({"status": "pending"})"}).withdraws("/charges/{}/cancel");
+  bank.notifies(notice("{}", "succeeded"), notice("{}", "failed"));
+}
+
 struct CardSaga : ::testing::Test {
   std::string buy(Choreography& system, const std::string& lines) {
     system.add<Order>().add<Payment>().add<Shipping>();
@@ -27,6 +37,7 @@ struct CardSaga : ::testing::Test {
   void explore(const std::string& lines) {
     const auto story = [&](Choreography& system, FakeProvider& bank) {
       bank.limit(FakeProvider::strict());
+      finish_later(bank);
       buy(system, lines);
     };
     const auto is_paid_if_shipped = [](Choreography& system) {
@@ -49,6 +60,20 @@ TEST_F(CardSaga, ChargesTheCardAndShipsEachLine) {
   EXPECT_EQ(bank.balance(), 300);
   EXPECT_EQ(system.sql("order", "SELECT status FROM orders"), Rows{{"shipped"}});
   EXPECT_EQ(system.sql("shipping", "SELECT count FROM stock ORDER BY item"), (Rows{{"998"}, {"0"}, {"995"}}));
+}
+
+TEST_F(CardSaga, RefundsAPaymentThatArrivesAfterACancellation) {
+  FakeProvider bank;
+  finish_later(bank);
+  Choreography system;
+  const auto saga = buy(system, books_and_pens);
+  bank.finish("ch_1", true);
+  system.when(message<CancelOrder>("order_id: '1' reason: 'too slow'"));
+  system.expect_state(saga, SagaState::cancelled);
+  EXPECT_EQ(bank.balance(), 300);
+  system.when(notice("ch_1", "succeeded"));
+  EXPECT_EQ(bank.balance(), 0);
+  EXPECT_EQ(system.sql("order", "SELECT reason FROM orders"), Rows{{"too slow"}});
 }
 
 TEST_F(CardSaga, SurvivesEveryFault) { explore(books_and_pens); }

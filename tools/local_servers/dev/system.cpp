@@ -52,9 +52,17 @@ System::System(Options options) : options_(std::move(options)) {
     options_.progress("preparing the database of " + service.participant);
     prepare_database(service);
   }
+  std::map<std::string, std::string> urls;  // to which the providers send their webhooks
+  for (const auto& service : options_.services) {
+    if (options_.providers.empty() || service.owns_schema) continue;
+    const auto name = id(service.participant, 0);
+    http_ports_[name] = options_.port(name);
+    urls[variable_prefix(service.participant) + "_URL"] = "http://" + http(service.participant);
+  }
   for (const auto& [name, program] : options_.providers) {
     options_.progress("starting the provider " + name);
-    providers_.try_emplace(name, program, options_.folder / "providers" / name, options_.port("provider." + name));
+    providers_.try_emplace(name, program, options_.folder / "providers" / name, options_.port("provider." + name),
+                           urls);
   }
 }
 
@@ -104,8 +112,11 @@ void System::start(const std::string& participant, int instance) {
   if (!http_ports_.contains(name)) http_ports_[name] = options_.port(name);
   auto environment = service.environment;
   if (!service.owns_schema)
-    for (const auto& [provider, local] : providers_)
-      environment["QUADRILLE_" + variable_prefix(provider) + "_URL"] = local.url();
+    for (const auto& [provider, local] : providers_) {
+      const auto prefix = "QUADRILLE_" + variable_prefix(provider);
+      environment[prefix + "_URL"] = local.url();
+      environment[prefix + "_WEBHOOK_KEY_FILE"] = local.webhook_key_file().string();
+    }
   if (options_.log_tailing) environment["QUADRILLE_RELAY"] = "log-tailing";
   environment["QUADRILLE_NATS_URL"] =
       through(nats_url(participant), "127.0.0.1:", nats_->server(0).port(), options_.nats_through, participant);

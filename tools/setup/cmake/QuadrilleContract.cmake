@@ -153,13 +153,13 @@ function(quadrille_precompile_headers target)
   target_precompile_headers(${target} PRIVATE <quadrille/v1/options.pb.h> <quadrille/detail/step_table.hpp> ${ARGN})
 endfunction()
 
-# quadrille_local_providers(FOLDER): builds each FOLDER/NAME.cpp as the program local-NAME, with cpp-httplib and
-# nlohmann/json. `quadrille dev run --project` starts it in place of the provider NAME.
+# quadrille_local_providers(FOLDER): builds each FOLDER/NAME.cpp as the program local-NAME, with cpp-httplib,
+# nlohmann/json and libcrypto. `quadrille dev run --project` starts it in place of the provider NAME.
 function(quadrille_local_providers folder)
   file(GLOB sources CONFIGURE_DEPENDS ${folder}/*.cpp)
   foreach(source IN LISTS sources)
     get_filename_component(name ${source} NAME_WLE)
     add_executable(local-${name} ${source})
-    target_link_libraries(local-${name} PRIVATE QuadrilleDep::httplib nlohmann_json::nlohmann_json)
+    target_link_libraries(local-${name} PRIVATE QuadrilleDep::httplib nlohmann_json::nlohmann_json OpenSSL::Crypto)
   endforeach()
 endfunction()
