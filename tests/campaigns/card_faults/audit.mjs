@@ -14,13 +14,23 @@ import {accounts, cardLimit} from './orders.mjs';
 const byOrder = (rows) => new Map(rows.map((row) => [row.order_id, row]));
 
 /**
- * The ids of the orders that have not ended and that neither `calls list` nor `parked list` shows.
- * @param {Record<string, any>[]} rows of the orders table
+ * The ids of the orders that `calls list` or `parked list` shows.
  * @param {import('./operator.mjs').Listing} listing
  */
-export function openAndUnlisted(rows, {calls, parked}) {
-  const listed = new Set([...calls.map((call) => call.aggregate), ...parked.map((message) => message.key)]);
-  return rows.filter((row) => row.status === 'placed' && !listed.has(row.order_id)).map((row) => row.order_id);
+export function listedOrders({calls, parked}) {
+  return new Set([...calls.map((call) => call.aggregate), ...parked.map((message) => message.key)]);
+}
+
+/**
+ * @param {Shop} shop
+ * @param {Map<string, number>} answers the status of each cancel request, by order
+ * @returns {Promise<string[]>} the violations
+ */
+export async function auditCancellations(shop, answers) {
+  const rows = byOrder(await shop.rows('order', 'orders'));
+  const promised = {200: 'cancelled', 410: 'shipped'};
+  return [...answers].filter(([id, status]) => promised[status] !== rows.get(id).status)
+    .map(([id, status]) => `${id} is ${rows.get(id).status}, but its cancellation was answered with ${status}`);
 }
 
 /**
@@ -35,12 +45,14 @@ function problemOf(order, status, charges, payment) {
   if (charges.length > 1) return 'is charged more than once';
   if (charge && charge.amount !== order.cents) return 'is charged another amount';
   if (charge?.refunds > 1) return 'is refunded more than once';
+  const isPaid = charge?.status === 'succeeded';
+  if (charge?.refunds > 0 && !isPaid) return 'is refunded but was never paid';
   if (status === 'placed') return undefined;
   const isShipped = status === 'shipped';
   if (isShipped && (order.cents > cardLimit || order.lines.some(({item}) => item === 'lamp'))) return 'must not ship';
-  if (isShipped && charge?.refunds !== 0) return 'is shipped but not paid';
-  if (!isShipped && charge?.refunds === 0) return 'is cancelled but not refunded';
-  const expected = charge && {order_id: order.id, charge_id: charge.id, cents: order.cents, refunded: !isShipped};
+  if (isShipped && (!isPaid || charge.refunds > 0)) return 'is shipped but not paid';
+  if (!isShipped && isPaid && charge.refunds === 0) return 'is cancelled but not refunded';
+  const expected = isPaid ? {order_id: order.id, charge_id: charge.id, cents: order.cents, refunded: !isShipped} : undefined;
   return isDeepStrictEqual(payment, expected) ? undefined : 'has a payments row that differs from the ledger';
 }
 

@@ -51,7 +51,10 @@ export class Operator {
   async list() {
     const calls = await this.#shop.quadrille('calls', 'list', '--format', 'json');
     const parked = await this.#shop.quadrille('parked', 'list', '--format', 'json');
-    return calls && parked ? {calls: JSON.parse(calls), parked: JSON.parse(parked)} : null;
+    if (!calls || !parked) return null;
+    // A notice is listed under the id of its charge.
+    const withOrder = (message) => ({...message, key: this.#provider.charges.get(message.key)?.order ?? message.key});
+    return {calls: JSON.parse(calls), parked: JSON.parse(parked).map(withOrder)};
   }
 
   /** Settles the old calls. Then it retries the parked messages of the orders that have no unknown call. */

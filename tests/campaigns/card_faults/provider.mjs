@@ -2,13 +2,17 @@
 // second charge or refund, so that the audit sees them.
 import {once} from 'node:events';
 import {createServer} from 'node:http';
-import {json} from 'node:stream/consumers';
+import {text} from 'node:stream/consumers';
+import {setTimeout as sleep} from 'node:timers/promises';
 
 import {cardLimit, keyLifetimeMs, orderTimeoutMs} from './orders.mjs';
 
 /**
  * @typedef {{status: number, body: object, retryAfter?: number}} Answer
- * @typedef {{id: string, order: string, amount: number, refunds: number}} Charge
+ * @typedef {'pending' | 'succeeded' | 'failed' | 'cancelled'} Status
+ * @typedef {{id: string, order: string, amount: number, status: Status, refunds: number}} Charge
+ * @typedef {'charges' | 'refunds' | 'withdrawals'} Operation
+ * @typedef {{order?: string, amount?: number, charge?: string}} Request
  */
 
 /** @type {(status: number, code: string) => Answer} */
@@ -25,12 +29,19 @@ export class FaultyProvider {
   #keys = new Map();
   /** @type {Map<string, number>} the end of a 'long 429', by order */
   #throttled = new Map();
+  /** @type {Promise<void>[]} the notices that precede the next answer */
+  #early = [];
   #orders;
+  #webhooks;
   #server = createServer((request, response) => this.#serve(request, response));
 
-  /** @param {import('./orders.mjs').Order[]} orders */
-  constructor(orders) {
-    this.#orders = new Map(orders.map((order) => [order.id, structuredClone(order.faults)]));
+  /**
+   * @param {import('./orders.mjs').Order[]} orders
+   * @param {import('./webhooks.mjs').Webhooks} webhooks
+   */
+  constructor(orders, webhooks) {
+    this.#orders = new Map(orders.map((order) => [order.id, structuredClone(order)]));
+    this.#webhooks = webhooks;
   }
 
   /** @returns {Promise<string>} its URL */
@@ -54,17 +65,20 @@ export class FaultyProvider {
    * @param {import('node:http').ServerResponse} response
    */
   async #serve(request, response) {
-    const body = await json(request).catch(() => null); // the client may have been killed
-    const answer = body && this.#answer(request.url.slice(1), request.headers['idempotency-key'], body);
+    const withdrawn = request.url.match(/^\/charges\/(.+)\/cancel$/)?.[1];
+    const parse = (sent) => (withdrawn ? {charge: withdrawn} : JSON.parse(sent));
+    const body = await text(request).then(parse).catch(() => null); // the client may have been killed
+    const answer = body && this.#answer(withdrawn ? 'withdrawals' : request.url.slice(1), request.headers['idempotency-key'], body);
+    if (this.#early.length > 0) await Promise.race([Promise.all(this.#early.splice(0)), sleep(2000)]);
     if (!answer) return void request.socket.destroy();
     if (answer.retryAfter) response.setHeader('Retry-After', answer.retryAfter);
     response.writeHead(answer.status, {'Content-Type': 'application/json'}).end(JSON.stringify(answer.body));
   }
 
   /**
-   * @param {'charges' | 'refunds'} path
+   * @param {Operation} path
    * @param {string} key
-   * @param {{order?: string, amount?: number, charge?: string}} request
+   * @param {Request} request
    * @returns {Answer | null} null closes the connection
    */
   #answer(path, key, request) {
@@ -73,8 +87,8 @@ export class FaultyProvider {
     if (!this.#orders.has(order)) return error(404, 'not_found');
     const throttled = {...error(429, 'rate_limited'), retryAfter: 1};
     if (this.#throttled.get(order) > Date.now()) return throttled;
-    const fault = this.#orders.get(order)[path].shift();
-    if (fault) this.counts.set(`${path}: ${fault}`, (this.counts.get(`${path}: ${fault}`) ?? 0) + 1);
+    const fault = this.#orders.get(order).faults[path].shift();
+    if (fault) this.#count(`${path}: ${fault}`);
     const store = (answer) => this.#keys.set(key, {answer, until: Date.now() + keyLifetimeMs}) && answer;
     switch (fault) {
       case 'lose request':
@@ -100,18 +114,79 @@ export class FaultyProvider {
   }
 
   /**
-   * @param {'charges' | 'refunds'} path
+   * @param {Operation} path
    * @param {string} key
-   * @param {{order?: string, amount?: number, charge?: string}} request
+   * @param {Request} request
    * @returns {Answer}
    */
   #apply(path, key, {order, amount, charge}) {
-    if (path === 'charges' && amount > cardLimit) return error(402, 'card_declined');
-    const id = path === 'charges' ? `ch_${this.charges.size + 1}` : `re_${charge}`;
-    if (path === 'charges') this.charges.set(id, {id, order, amount, refunds: 0});
-    else this.charges.get(charge).refunds += 1;
-    const answer = {status: 200, body: {id}};
-    this.applied.set(key, answer);
+    if (path === 'charges' && amount > cardLimit) {
+      const id = `declined_${order}`;
+      this.#notify({id, order, amount, status: 'failed', refunds: 0});
+      return {status: 402, body: {error: {code: 'card_declined', message: 'card_declined', charge: id}}};
+    }
+    const body = path === 'charges' ? this.#charge(order, amount)
+      : path === 'refunds' ? this.#refund(this.charges.get(charge)) : this.#withdraw(this.charges.get(charge));
+    const answer = {status: 200, body};
+    // No step waits for the answer to a withdrawal, so the operator dismisses a failed one.
+    if (path !== 'withdrawals') this.applied.set(key, answer);
     return answer;
+  }
+
+  /**
+   * @param {string} order
+   * @param {number} amount
+   */
+  #charge(order, amount) {
+    const {later, notices} = this.#orders.get(order);
+    /** @type {Charge} */
+    const charge = {id: `ch_${this.charges.size + 1}`, order, amount, status: later ? 'pending' : 'succeeded', refunds: 0};
+    this.charges.set(charge.id, charge);
+    const answer = {id: charge.id, status: charge.status};
+    this.#count(`charges answered as ${charge.status}`);
+    if (notices.progressAfterMs !== null) this.#webhooks.after(notices.progressAfterMs, () => this.#webhooks.send(charge.id, 'processing'));
+    if (!later) this.#notify(charge);
+    else if (notices.isEarly) this.#finish(charge, later.status);
+    else this.#webhooks.after(later.afterMs, () => this.#finish(charge, later.status));
+    return answer;
+  }
+
+  /** @param {Charge} charge */
+  #refund(charge) {
+    charge.refunds += 1;
+    return {id: `re_${charge.id}`};
+  }
+
+  /** @param {Charge} charge */
+  #withdraw(charge) {
+    if (this.#orders.get(charge.order).later?.canBeWithdrawn) this.#finish(charge, 'cancelled');
+    this.#count(`withdrawals that leave a charge ${charge.status}`);
+    return {id: charge.id, status: charge.status};
+  }
+
+  /**
+   * @param {Charge} charge
+   * @param {Status} status
+   */
+  #finish(charge, status) {
+    if (charge.status !== 'pending') return;
+    charge.status = status;
+    this.#notify(charge);
+  }
+
+  /** @param {Charge} charge */
+  #notify({id, order, status}) {
+    const {isEarly, delayMs, repetition} = this.#orders.get(order).notices;
+    const first = this.#webhooks.after(isEarly ? 0 : delayMs, () => this.#webhooks.send(id, status));
+    if (isEarly) this.#early.push(first);
+    this.#count(`notices: ${isEarly ? 'early' : delayMs > orderTimeoutMs ? 'later than the timeout' : 'in time'}`);
+    if (!repetition) return;
+    this.#count(`notices: repeated with the ${repetition}`);
+    this.#webhooks.after(delayMs, () => this.#webhooks.send(id, status, repetition === 'new id' ? 2 : 1));
+  }
+
+  /** @param {string} what */
+  #count(what) {
+    this.counts.set(what, (this.counts.get(what) ?? 0) + 1);
   }
 }
