@@ -35,13 +35,12 @@ TimePoint PendingPayments::delay_of(const std::string& what) {
 bool PendingPayments::act(bool is_quiet) {
   for (; seen_ < provider_.notified_.size(); ++seen_) {
     const auto& id = provider_.notified_[seen_];
-    const bool is_pending = provider_.find_entry(id)->status == FakeProvider::Status::pending;
+    const bool is_pending = provider_.status(id) == FakeProvider::Status::pending;
     payments_.push_back({id, is_pending ? delay_of("the payment " + id + " stays pending for") : TimePoint{}});
   }
   const auto now = world_.clock().now();
   std::erase_if(payments_, [&](const Payment& payment) {
-    const bool is_over =
-        payment.finishes_at <= now || provider_.find_entry(payment.id)->status != FakeProvider::Status::pending;
+    const bool is_over = payment.finishes_at <= now || provider_.status(payment.id) != FakeProvider::Status::pending;
     if (is_over) finish(payment.id);
     return is_over;
   });
@@ -55,9 +54,9 @@ bool PendingPayments::act(bool is_quiet) {
 }
 
 void PendingPayments::finish(const std::string& id) {
-  const auto& status = provider_.find_entry(id)->status;
-  if (status == FakeProvider::Status::pending) provider_.finish(id, !explorer_.hits("the payment " + id + " fails"));
-  const bool is_paid = status == FakeProvider::Status::applied;
+  if (provider_.status(id) == FakeProvider::Status::pending)
+    provider_.finish(id, !explorer_.hits("the payment " + id + " fails"));
+  const bool is_paid = provider_.status(id) == FakeProvider::Status::applied;
   explorer_.note("the provider reports that " + id + (is_paid ? " is paid" : " is not paid"));
   const auto name = "the notice of " + id;
   notices_.push_back({.name = name,

@@ -152,7 +152,7 @@ FakeProvider::Request FakeProvider::request_for(const std::string& key, const de
                          "' or decimal amount; name it with charges(PATH, {.amount = NAME}), or use creates(PATH)");
     sent.entry.amount = amount.value_or(0);
     sent.entry.is_charge = true;
-    if (!names.pending.empty()) sent.entry.status = Status::pending;
+    sent.is_pending = !names.pending.empty();
     if (names.amount.empty() && !request.values.empty()) sent.name = request.values.back();
   } else if (route.kind != Route::Kind::send) {
     const auto* charge = find_member(body, names.charge);

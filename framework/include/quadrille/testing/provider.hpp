@@ -113,6 +113,8 @@ class FakeProvider {
   }
 
   enum class Status : std::uint8_t { applied, pending, failed, withdrawn };
+  /// Of the ledger's entry with this id.
+  [[nodiscard]] Status status(const std::string& id) const;
   struct Entry {
     std::string key;
     std::string request;
@@ -120,7 +122,6 @@ class FakeProvider {
     bool is_charge = false;
     std::uint32_t reversals = 0;
     std::string id{};
-    Status status = Status::applied;
   };
   /// The applied charges and sends, oldest first.
   [[nodiscard]] std::vector<Entry> ledger() const;
@@ -148,6 +149,7 @@ class FakeProvider {
     std::optional<std::int64_t> part{};  ///< its amount
     bool may_be_partial = false;
     std::string name{};  ///< by which a later request may name this one
+    bool is_pending = false;
     bool has_notice = false;
     bool is_declined_if_paid = false;  ///< of a withdrawal
   };
@@ -195,6 +197,7 @@ class FakeProvider {
   std::map<std::string, std::int64_t> refunded_;  ///< by id, until the partial refunds add up to a reversal
   std::set<std::string> partial_refunds_;         ///< their requests
   std::set<std::string> told_in_progress_;        ///< keys
+  std::map<std::string, Status> statuses_;        ///< by id, for each entry of the ledger
   std::vector<std::string> notified_;             ///< the ids of the charges that have a notice, oldest first
   std::unique_ptr<google::protobuf::Message> paid_notice_;
   std::unique_ptr<google::protobuf::Message> failed_notice_;
