@@ -46,7 +46,12 @@ bool must_await(const Part& part, const CallRecord& call, const std::set<std::st
   return std::ranges::any_of(steps, [&](const std::string& name) {
     const auto* step = part.declared().find_step(name);
     if (decides_saga(part, call) && (call.is_unknown() || may_oppose(part, name, *caller))) return true;
-    return step != nullptr && (step->is_rival_of(*caller) || (step == caller && step->kind == v1::COMPENSATION));
+    if (step == nullptr) return false;
+    // A later result would change what the compensation has begun to undo.
+    if (const auto* first = part.declared().find_step(step->finishes);
+        first != nullptr && first->compensated_by == caller->name)
+      return true;
+    return step->is_rival_of(*caller) || (step == caller && step->kind == v1::COMPENSATION);
   });
 }
 

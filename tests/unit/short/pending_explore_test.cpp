@@ -56,7 +56,7 @@ TEST(PendingCharge, CountsOnlyOnceItIsPaid) {
   system.when(notice("succeeded", "ch_1"));
   system.when(notice("failed", "ch_2"));
   std::vector<FakeProvider::Status> statuses;
-  for (const auto& entry : bank.ledger()) statuses.push_back(entry.status);
+  for (const auto& entry : bank.ledger()) statuses.push_back(bank.status(entry.id));
   using enum FakeProvider::Status;
   EXPECT_THAT(statuses, ElementsAre(applied, failed, withdrawn));
   EXPECT_EQ(bank.balance(), 300);
@@ -78,8 +78,8 @@ TEST(PendingExplorer, PassesTheCheckoutAndReachesEachEnd) {
     if (is_cancelled && system.count<ParcelShipped>() > 0) ends.insert("cancelled too late");
     if (system.count<PaymentPending>() == 0 && system.count<PaymentCharged>() > 0) ends.insert("paid at once");
     for (const auto& entry : provider->ledger()) {
-      if (entry.status == FakeProvider::Status::failed) ends.insert("failed");
-      if (entry.status == FakeProvider::Status::withdrawn) ends.insert("withdrawn");
+      if (provider->status(entry.id) == FakeProvider::Status::failed) ends.insert("failed");
+      if (provider->status(entry.id) == FakeProvider::Status::withdrawn) ends.insert("withdrawn");
     }
     return provider->balance() == 300 * system.count<ParcelShipped>();
   };
@@ -87,6 +87,10 @@ TEST(PendingExplorer, PassesTheCheckoutAndReachesEachEnd) {
   EXPECT_THAT(ends, ElementsAre("cancelled too late", "failed", "paid after a cancel", "paid after the timeout",
                                 "paid at once", "withdrawn"));
   EXPECT_THAT(explore_calls(story<Payment>).violations, IsEmpty());
+}
+
+TEST(PendingCharge, ANoticeWaitsForAWithdrawalThatHasNotCommitted) {
+  EXPECT_NO_THROW(explore_saga(story<Payment>, {.depth = 2, .max_runs = 500}));
 }
 
 struct KeepsLateMoney : Payment {
