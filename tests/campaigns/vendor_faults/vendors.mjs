@@ -51,6 +51,7 @@ export const vendors = {
       const key = headers['paypal-request-id'];
       const refunds = path.match(/^\/v2\/payments\/captures\/(\w+)\/refund$/)?.[1];
       if (refunds) return {key, refunds};
+      if (headers.prefer !== 'return=representation') throw new Error('the answer would lack the capture');
       const {purchase_units: [unit], payment_source: source} = JSON.parse(text);
       return {key, order: unit.invoice_id, card: source.paypal.vault_id, cents: Math.round(Number(unit.amount.value) * 100)};
     },

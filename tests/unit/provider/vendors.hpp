@@ -16,7 +16,9 @@ inline PaymentCharged paid(const OrderPlaced& order, const std::string& id) {
 
 struct Stripe : steps::Payment {
   static Verdict judge(const ProviderResponse& response) {
-    return response.text("error.type") == "card_error" ? Verdict::declined : Verdict::by_status;
+    const auto status = response.text("status");
+    if (response.text("error.type") == "card_error" || status == "failed") return Verdict::declined;
+    return status.empty() || status == "succeeded" ? Verdict::by_status : Verdict::unknown;
   }
   quadrille::Provider bank{"bank", {.judge = judge, .retry_header = "Stripe-Should-Retry"}};
 
@@ -28,7 +30,7 @@ struct Stripe : steps::Payment {
                                          {"confirm", true},
                                          {"error_on_requires_action", true},
                                          {"metadata", {{"order", order.order_id()}}}});
-    if (payment.is_declined()) return step.refuse<PaymentDeclined>(payment.text("error.code"));
+    if (payment.is_declined()) return step.refuse<PaymentDeclined>("the payment was declined");
     return paid(order, payment.text("id"));
   }
   PaymentRefunded refund(const PaymentCharged& charged, Step& step) override {
@@ -53,6 +55,7 @@ struct Adyen : steps::Payment {
   }
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
     auto request = request_for(order);
+    request["returnUrl"] = "https://shop.example/checkout";
     request["paymentMethod"]["storedPaymentMethodId"] = order.account();
     const auto payment = bank.post(step, "/payments", request);
     if (payment.is_declined()) return step.refuse<PaymentDeclined>(payment.text("refusalReason"));
@@ -68,8 +71,11 @@ struct PayPal : steps::Payment {
   static Verdict judge(const ProviderResponse& response) {
     const auto issue = response.text("details.0.issue");
     if (issue == "INSTRUMENT_DECLINED" || issue == "TRANSACTION_REFUSED") return Verdict::declined;
-    if (response.text("purchase_units.0.payments.captures.0.status") == "DECLINED") return Verdict::declined;
-    return issue.ends_with("_IN_PROGRESS") ? Verdict::unknown : Verdict::by_status;
+    if (response.status >= 300) return issue.ends_with("_IN_PROGRESS") ? Verdict::unknown : Verdict::by_status;
+    const bool is_refund = response.path.ends_with("/refund");
+    const auto status = response.text(is_refund ? "status" : "purchase_units.0.payments.captures.0.status");
+    if (status == "DECLINED" || status == "FAILED" || status == "CANCELLED") return Verdict::declined;
+    return status == "COMPLETED" ? Verdict::success : Verdict::unknown;
   }
   quadrille::Provider bank{"bank",
                            {.key_header = "PayPal-Request-Id", .judge = judge, .oauth = {{"/v1/oauth2/token"}}}};
@@ -81,8 +87,9 @@ struct PayPal : steps::Payment {
     const auto payment = bank.post(step, "/v2/checkout/orders",
                                    {{"intent", "CAPTURE"},
                                     {"purchase_units", nlohmann::json::array({unit})},
-                                    {"payment_source", {{"paypal", {{"vault_id", order.account()}}}}}});
-    if (payment.is_declined()) return step.refuse<PaymentDeclined>(payment.text("details.0.issue"));
+                                    {"payment_source", {{"paypal", {{"vault_id", order.account()}}}}}},
+                                   {.headers = {{"Prefer", "return=representation"}}});
+    if (payment.is_declined()) return step.refuse<PaymentDeclined>("the payment was declined");
     return paid(order, payment.text("purchase_units.0.payments.captures.0.id"));
   }
   PaymentRefunded refund(const PaymentCharged& charged, Step& step) override {
@@ -93,16 +100,22 @@ struct PayPal : steps::Payment {
 
 struct Square : steps::Payment {
   static Verdict judge(const ProviderResponse& response) {
-    return response.text("errors.0.category") == "PAYMENT_METHOD_ERROR" ? Verdict::declined : Verdict::by_status;
+    if (response.text("errors.0.category") == "PAYMENT_METHOD_ERROR") return Verdict::declined;
+    const auto status = response.text("payment.status") + response.text("refund.status");
+    if (status == "FAILED" || status == "REJECTED" || status == "CANCELED") return Verdict::declined;
+    const bool is_taken = status == "COMPLETED" || response.text("refund.status") == "PENDING";
+    return response.status >= 300 || is_taken ? Verdict::by_status : Verdict::unknown;
   }
   quadrille::Provider bank{"bank", {.key_header = "", .judge = judge, .key_member = "idempotency_key"}};
 
   static nlohmann::json money(std::uint32_t cents) { return {{"amount", cents}, {"currency", "EUR"}}; }
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
-    const auto payment = bank.post(
-        step, "/v2/payments",
-        {{"source_id", order.account()}, {"reference_id", order.order_id()}, {"amount_money", money(order.cents())}});
-    if (payment.is_declined()) return step.refuse<PaymentDeclined>(payment.text("errors.0.code"));
+    const auto payment = bank.post(step, "/v2/payments",
+                                   {{"source_id", order.account()},
+                                    {"customer_id", order.account()},
+                                    {"reference_id", order.order_id()},
+                                    {"amount_money", money(order.cents())}});
+    if (payment.is_declined()) return step.refuse<PaymentDeclined>("the payment was declined");
     return paid(order, payment.text("payment.id"));
   }
   PaymentRefunded refund(const PaymentCharged& charged, Step& step) override {

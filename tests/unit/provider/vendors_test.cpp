@@ -28,10 +28,11 @@ void describe_paypal(FakeProvider& fake) {
   fake.charges("/v2/checkout/orders",
                {.amount = "purchase_units.0.amount.value",
                 .id = "purchase_units.0.payments.captures.0.id",
+                .success = R"({"purchase_units":[{"payments":{"captures":[{"status":"COMPLETED"}]}}]})",
                 .decline = R"({"details":[{"issue":"INSTRUMENT_DECLINED"}]})",
                 .decline_status = 422,
                 .in_progress = {{.status = 422, .body = R"({"details":[{"issue":"ORDER_COMPLETION_IN_PROGRESS"}]})"}}});
-  fake.refunds("/v2/payments/captures/{}/refund");
+  fake.refunds("/v2/payments/captures/{}/refund", {.success = R"({"status":"COMPLETED"})"});
 }
 
 std::vector<std::string> violations_of(const std::function<std::unique_ptr<quadrille::Participant>()>& payment,
@@ -48,6 +49,29 @@ std::vector<std::string> violations_of(const std::function<std::unique_ptr<quadr
 TEST(VendorForms, TheDescriptionsPassTheExplorer) {
   EXPECT_THAT(violations_of([] { return std::make_unique<vendors::Adyen>(); }, describe_adyen), IsEmpty());
   EXPECT_THAT(violations_of([] { return std::make_unique<vendors::PayPal>(); }, describe_paypal), IsEmpty());
+}
+
+template <class Vendor>
+std::ptrdiff_t completed_after(const std::string& path, const std::string& body) {
+  FakeProvider fake;
+  fake.responds(path, {.status = 200, .body = body});
+  Vendor payment;
+  BilledShop shop(payment);
+  shop.place("1");
+  return shop.count<OrderCompleted>();
+}
+
+TEST(VendorForms, OnlyAFinishedPaymentInA200Ships) {
+  for (const std::string status : {"succeeded", "processing", "failed"})
+    EXPECT_EQ(completed_after<vendors::Stripe>("/v1/payment_intents", R"({"id":"1","status":")" + status + "\"}"),
+              status == "succeeded" ? 1 : 0);
+  for (const std::string status : {"COMPLETED", "PENDING", "FAILED"}) {
+    const auto payment = R"({"id":"1","status":")" + status + "\"}";
+    const auto order = R"({"status":"COMPLETED","purchase_units":[{"payments":{"captures":[)" + payment + "]}}]}";
+    const int shipped = status == "COMPLETED" ? 1 : 0;
+    EXPECT_EQ(completed_after<vendors::PayPal>("/v2/checkout/orders", order), shipped);
+    EXPECT_EQ(completed_after<vendors::Square>("/v2/payments", R"({"payment":)" + payment + "}"), shipped);
+  }
 }
 
 /// The step of the guide at Adyen's paths, with these options.
