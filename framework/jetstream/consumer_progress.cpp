@@ -37,11 +37,10 @@ std::uint64_t last_sequence_of(Connection& connection, const std::string& stream
   return info["state"].value("last_seq", std::uint64_t{0});
 }
 
-std::vector<ConsumerProgress> consumer_progress(Connection& connection, const std::string& stream, const Layout& layout,
-                                                std::span<const std::string> consumers) {
+std::vector<ConsumerProgress> consumer_progress(Connection& connection, std::span<const std::string> consumers, const std::function<std::string(const std::string&)>& stream_of) {
   Inquiry inquiry(connection, inquiry_patience);
   for (const auto& name : consumers)
-    inquiry.send({"$JS.API.CONSUMER.INFO." + layout.stream_of_consumer(name, stream) + "." + name, {}, ""});
+    inquiry.send({"$JS.API.CONSUMER.INFO." + stream_of(name) + "." + name, {}, ""});
   std::vector<ConsumerProgress> all;
   for (std::size_t answers = 0; answers < consumers.size(); ++answers) {
     const auto answer = inquiry.next();

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include <functional>
 #include <span>
 #include <string>
 #include <vector>
@@ -18,8 +19,6 @@ namespace quadrille::jetstream {
 [[nodiscard]] std::uint64_t last_sequence_of(Connection& connection, const std::string& stream);
 
 /// Broker::progress: all durables are asked for at once.
-[[nodiscard]] std::vector<ConsumerProgress> consumer_progress(Connection& connection, const std::string& stream,
-                                                              const Layout& layout,
-                                                              std::span<const std::string> consumers);
+[[nodiscard]] std::vector<ConsumerProgress> consumer_progress(Connection& connection, std::span<const std::string> consumers, const std::function<std::string(const std::string&)>& stream_of);
 
 }  // namespace quadrille::jetstream

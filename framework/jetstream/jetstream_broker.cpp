@@ -54,8 +54,11 @@ class JetStreamBroker final : public Broker {
                                           [this] { return topology()->layout; }, restore, warn_);
   }
   [[nodiscard]] std::unique_ptr<Receiver> external_receiver(ConsumerSpec consumer) override {
-    return std::make_unique<PullReceiver>(consume_, relay_, ensure_external_consumer(consume_, consumer),
-                                          [] { return Layout{}; }, nullptr, warn_);
+    const auto stream = ensure_external_consumer(consume_, consumer);
+    auto receiver = std::make_unique<PullReceiver>(consume_, relay_, stream, [] { return Layout{}; }, nullptr, warn_);
+    const std::scoped_lock lock(mutex_);
+    external_streams_[consumer.name] = stream;
+    return receiver;
   }
 
   [[nodiscard]] std::unique_ptr<Serving> serve(const std::string& subject, const std::string& group,
@@ -69,10 +72,11 @@ class JetStreamBroker final : public Broker {
   [[nodiscard]] std::vector<ConsumerProgress> progress(std::span<const std::string> consumers) override {
     // A tool has not called ensure(), and may not be allowed to look at the stream.
     const bool look = topology()->consumers.empty() && !consumers.empty() && layout_changed();
-    return consumer_progress(consume_, topology()->stream, look ? layout() : topology()->layout, consumers);
+    const auto current = look ? layout() : topology()->layout;
+    return consumer_progress(consume_, consumers, [&](const std::string& name) { return stream_of(name, current); });
   }
   [[nodiscard]] std::uint64_t last_sequence(const std::string& consumer) override {
-    return last_sequence_of(consume_, topology()->layout.stream_of_consumer(consumer, topology()->stream));
+    return last_sequence_of(consume_, stream_of(consumer, topology()->layout));
   }
   [[nodiscard]] std::int64_t ack_window() const override { return topology()->ack_window; }
   [[nodiscard]] std::size_t max_message_bytes() const override {
@@ -88,9 +92,16 @@ class JetStreamBroker final : public Broker {
     return current_;
   }
 
+  [[nodiscard]] std::string stream_of(const std::string& consumer, const Layout& current) const {
+    const std::scoped_lock lock(mutex_);
+    const auto external = external_streams_.find(consumer);
+    return external != external_streams_.end() ? external->second : current.stream_of_consumer(consumer, current_->stream);
+  }
+
   const std::function<void(const std::string&)> warn_;
   mutable std::mutex mutex_;
   std::shared_ptr<const Topology> current_ = std::make_shared<Topology>();
+  std::map<std::string, std::string> external_streams_;  ///< by consumer
   LayoutWatch layout_watch_{false};
   SequenceWatch sequences_;
   Connection relay_;

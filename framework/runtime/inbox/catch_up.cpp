@@ -1,6 +1,7 @@
 #include "runtime/inbox/catch_up.hpp"
 
 #include "quadrille/error.hpp"
+#include "runtime/calls/call_journal.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -25,11 +26,17 @@ bool has_acknowledged(const ConsumerProgress& consumer, std::uint64_t end) {
 
 }  // namespace
 
+void CatchUp::note_absence() {
+  const std::scoped_lock lock(mutex_);
+  mark_.returned_at = interrupted_at_ = clock_.now();
+}
+
 void CatchUp::note_own(const std::vector<std::string>& consumers) {
   const std::scoped_lock lock(mutex_);
+  interrupted_at_ = clock_.now();
+  if (submitted_.empty() && !consumers.empty()) mark_.returned_at = interrupted_at_;
   submitted_.clear();
   for (const auto& name : consumers) submitted_[name] = 0;
-  interrupted_at_ = clock_.now();
 }
 
 void CatchUp::note_submitted(const std::map<std::string, std::uint64_t>& sequences) {
@@ -38,22 +45,24 @@ void CatchUp::note_submitted(const std::map<std::string, std::uint64_t>& sequenc
     if (const auto found = sequences.find(name); found != sequences.end()) newest = std::max(newest, found->second);
 }
 
-CatchUp::Progress CatchUp::step(const std::vector<std::string>& consumers, TimePoint wanted) {
-  std::unique_lock lock(mutex_);
+CatchUp::Progress CatchUp::step(const Consumers& consumers, TimePoint wanted) {
   if (!broker_.connected()) {
-    handling_.is_open = receiving_.is_open = false;
-    mark_.returned_at = interrupted_at_ = clock_.now();
-    has_returned_ = true;
+    note_absence();
     return progress_;
   }
+  std::unique_lock lock(mutex_);
   const auto interrupted_at = interrupted_at_;
   const auto submitted = submitted_;
+  auto returned_at = mark_.returned_at.load();
   lock.unlock();
+  has_returned_ |= returned_at != TimePoint::min();
   if (progress_.handled >= std::max(wanted, interrupted_at) && !has_returned_) return progress_;
 
-  open(handling_, consumers);
-  open(receiving_, consumers);
-  const auto reports = broker_.progress(consumers);
+  follow_imports(consumers.imports, interrupted_at);
+  if (imported_ < interrupted_at) return progress_;
+  open(handling_, consumers.events, imported_, interrupted_at);
+  open(receiving_, consumers.events, imported_, interrupted_at);
+  const auto reports = broker_.progress(consumers.events);
   follow(handling_, reports, has_acknowledged);
   follow(receiving_, reports, [&](const ConsumerProgress& consumer, std::uint64_t end) {
     const auto own = submitted.find(consumer.name);
@@ -61,8 +70,8 @@ CatchUp::Progress CatchUp::step(const std::vector<std::string>& consumers, TimeP
   });
   if (handling_.goals.empty() || is_overdue(handling_)) {
     // The postponed steps go before the timers, because their messages were in the broker too.
-    mark_.returned_at = TimePoint::min();
-    has_returned_ = has_returned_ && !is_overdue(handling_) && has_postponed_();
+    mark_.returned_at.compare_exchange_strong(returned_at, TimePoint::min());
+    has_returned_ = has_returned_ && !is_overdue(handling_) && has_postponed_steps();
     handling_.is_open = has_returned_;
     if (!has_returned_) progress_.handled = handling_.began;
   }
@@ -71,9 +80,31 @@ CatchUp::Progress CatchUp::step(const std::vector<std::string>& consumers, TimeP
   return progress_;
 }
 
-void CatchUp::open(Round& round, const std::vector<std::string>& consumers) const {
-  if (round.is_open) return;
-  round = {.is_open = true, .began = clock_.now(), .moved_at = clock_.steady(), .goals = {}};
+void CatchUp::follow_imports(const std::vector<std::string>& consumers, TimePoint earliest) {
+  if (consumers.empty()) {
+    imported_ = std::max(clock_.now(), earliest);
+    return;
+  }
+  open(importing_, consumers, std::max(clock_.now(), earliest), earliest);
+  if (!importing_.goals.empty()) {
+    follow(importing_, broker_.progress(consumers), has_acknowledged);
+    std::erase_if(importing_.goals, [&](const auto& goal) { return std::ranges::count(consumers, goal.first) == 0; });
+    imports_acknowledged_at_ = clock_.now();
+  }
+  const auto is_published = [this] {
+    return store_.begin()->outbox().backlog(1).oldest.value_or(TimePoint::max()) > imports_acknowledged_at_;
+  };
+  importing_.is_open = !is_overdue(importing_) && (!importing_.goals.empty() || !is_published());
+  if (!importing_.is_open) imported_ = importing_.began;
+}
+
+bool CatchUp::has_postponed_steps() const {
+  return !store_.begin()->pending().list(participant_, {.reason = std::string(catching_up_reason)}, 1).empty();
+}
+
+void CatchUp::open(Round& round, const std::vector<std::string>& consumers, TimePoint began, TimePoint earliest) const {
+  if (round.is_open && round.began >= earliest) return;
+  round = {.is_open = true, .began = began, .moved_at = clock_.steady(), .goals = {}};
   for (const auto& name : consumers) round.goals.try_emplace(name);
 }
 

@@ -2,6 +2,7 @@
 
 #include "core/clock.hpp"
 #include "ports/broker.hpp"
+#include "ports/store.hpp"
 #include "runtime/engine/backlog_mark.hpp"
 
 #include <functional>
@@ -23,14 +24,20 @@ class CatchUp {
     TimePoint received{};  ///< all are delivered, and those of this instance's partitions are in its engine
   };
 
-  /// Everything outlives this object.
-  /// `has_postponed` tells whether a step still waits because of BacklogMark::call_wait().
-  CatchUp(Broker& broker, const Clock& clock, BacklogMark& mark, std::function<bool()> has_postponed)
-      : broker_(broker), clock_(clock), mark_(mark), has_postponed_(std::move(has_postponed)) {}
+  struct Consumers {
+    std::vector<std::string> events;   ///< of all partitions
+    std::vector<std::string> imports;  ///< on the streams of external services
+  };
 
-  /// Asks the broker while `wanted` is not handled, and after a start, a reconnect or a change of partitions.
-  /// `consumers`: those of all partitions. Called by one thread. Throws what the broker throws.
-  [[nodiscard]] Progress step(const std::vector<std::string>& consumers, TimePoint wanted);
+  /// Everything outlives this object.
+  CatchUp(Broker& broker, Store& store, const Clock& clock, BacklogMark& mark, std::string participant)
+      : broker_(broker), store_(store), clock_(clock), mark_(mark), participant_(std::move(participant)) {}
+
+  /// Asks the broker while `wanted` is not handled, and after an absence or a change of partitions. Called by one
+  /// thread. Throws what the broker and the store throw.
+  [[nodiscard]] Progress step(const Consumers& consumers, TimePoint wanted);
+  /// This instance has not read the broker until now. Thread-safe.
+  void note_absence();
   /// This instance reads these consumers from now on. Thread-safe.
   void note_own(const std::vector<std::string>& consumers);
   /// `sequences`: the newest message of each consumer that the engine has now. Thread-safe.
@@ -49,18 +56,26 @@ class CatchUp {
   };
   using HasReached = std::function<bool(const ConsumerProgress&, std::uint64_t end)>;
 
-  void open(Round& round, const std::vector<std::string>& consumers) const;
+  /// Does nothing if the round is open and has begun at `earliest` or later.
+  void open(Round& round, const std::vector<std::string>& consumers, TimePoint began, TimePoint earliest) const;
+  /// An external message becomes an event in the outbox, and reaches its steps once that is published.
+  void follow_imports(const std::vector<std::string>& consumers, TimePoint earliest);
+  [[nodiscard]] bool has_postponed_steps() const;
   void follow(Round& round, std::span<const ConsumerProgress> consumers, const HasReached& has_reached);
   [[nodiscard]] bool is_overdue(const Round& round) const;
 
   Broker& broker_;
+  Store& store_;
   const Clock& clock_;
   BacklogMark& mark_;
-  const std::function<bool()> has_postponed_;
+  const std::string participant_;
+  Round importing_;
+  TimePoint imports_acknowledged_at_{};  ///< in that round
+  TimePoint imported_{};                 ///< the external messages of this time are in the stream of events
   Round handling_;
   Round receiving_;
   Progress progress_;
-  bool has_returned_ = true;  ///< and the steps that waited for that have not all run
+  bool has_returned_ = false;  ///< and the steps that waited for that have not all run
   std::mutex mutex_;
   std::map<std::string, std::uint64_t> submitted_;  ///< by own consumer
   /// Messages that were delivered before this time may have gone to a dead instance or a lost connection.

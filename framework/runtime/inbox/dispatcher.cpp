@@ -39,16 +39,12 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
       broker_(broker),
       beginning_(part_, engine.context().store, broker, log_, layout.partitions),
       waiting_room_(engine, beginning_, retry),
-      catch_up_(broker, clock_, engine.environment().backlog, [this] {
-        const PendingMessages::Filter postponed{.reason = std::string(catching_up_reason)};
-        return !engine_.context().store.begin()->pending().list(part_.name(), postponed, 1).empty();
-      }),
+      catch_up_(broker, engine.context().store, clock_, engine.environment().backlog, part_.name()),
       receiver_(broker.receiver()) {
   for (auto& consumer : contract::external_consumers(part_.model(), part_.declared()))
     importers_.emplace_back(engine, broker, retry, std::move(consumer));
   static_cast<void>(guarded(failures_, [this] { follow_versions(); }));  // before this instance records anything
   if (engine.settings().drive == Drive::steps) return;
-  if (!part_.declared().hears.empty()) engine.environment().backlog.returned_at = clock_.now();
   waiting_room_.polled().start([this, failures = 0U]() mutable {
     bool found = false;
     const auto pause = guarded(failures, [&] {
@@ -127,8 +123,11 @@ void Dispatcher::receive() {
   follow_leases();
   const bool has_room = engine_.await_room(*this, poll_);
   defer_held_up(has_room);
-  if (!has_room) return;
-  auto deliveries = receiver_->receive(engine_.settings().batch, poll_);
+  auto deliveries = has_room ? receiver_->receive(engine_.settings().batch, poll_) : std::vector<Delivery>();
+  // The process was paused, or has waited for its database.
+  if (constexpr std::chrono::seconds longest_round{5};
+      catches_up() && std::exchange(received_at_, clock_.steady()) + longest_round < clock_.steady())
+    catch_up_.note_absence();
   std::map<std::string, std::uint64_t> newest;
   for (const auto& delivery : deliveries) newest[delivery.consumer] = std::max(newest[delivery.consumer], delivery.sequence);
   pass_over_strays(deliveries);
@@ -149,19 +148,25 @@ void Dispatcher::receive() {
 }
 
 void Dispatcher::hold_back_overtaking(std::vector<Deadline>& timers) {
-  if (engine_.settings().drive == Drive::steps || part_.declared().hears.empty()) return;
+  if (!catches_up()) return;
+  if (!std::ranges::all_of(importers_, &Importer::has_polled)) return timers.clear();
   const auto partitions = next_layout_.load().partitions;
-  std::vector<std::string> consumers;
+  CatchUp::Consumers consumers;
   for (const auto& context : part_.declared().hears)
     for (std::uint32_t lane = 0; lane < partitions; ++lane)
-      consumers.push_back(consumer_name(part_.name(), context, lane));
+      consumers.events.push_back(consumer_name(part_.name(), context, lane));
+  for (const auto& importer : importers_)
+    if (importer.failure().empty()) consumers.imports.push_back(importer.consumer());
+  // With the option `key`, a message for the timer's aggregate may be in the engine of another instance.
+  const bool may_be_elsewhere =
+      partitions > 1 && std::ranges::any_of(part_.declared().steps, [](const auto& one) { return !one.key.empty(); });
   const auto latest = std::ranges::max_element(timers, {}, &Deadline::due_at);
   const auto progress = catch_up_.step(consumers, timers.empty() ? TimePoint{} : latest->due_at);
   const std::scoped_lock lock(mutex_);
   std::erase_if(timers, [&](const Deadline& timer) {
     if (timer.due_at <= progress.handled) return false;
     // The engine keeps the order within a key, but a message from the stream of another key has its own queue.
-    return timer.due_at > progress.received ||
+    return timer.due_at > progress.received || may_be_elsewhere ||
            !engine_.context().leases.held(lane_lease(lane_of(timer.key, partitions))) ||
            std::ranges::any_of(unanswered_, [&](const JobPtr& job) {
              return job->about.key != timer.key && job->about.aggregates.contains(timer.key);
@@ -209,7 +214,9 @@ void Dispatcher::follow_leases() {
   const bool same = std::ranges::equal(
       lanes, lanes_, [](const Lease& a, const Lease& b) { return a.name == b.name && a.epoch == b.epoch; });
   // With a single partition, a newer version has none, and must still get the messages that are kept for it.
-  standby_ = layout_ == initial_layout ? !engine_.context().leases.current() : lanes.empty();
+  const bool is_standby = layout_ == initial_layout ? !engine_.context().leases.current() : lanes.empty();
+  if (standby_ && !is_standby && catches_up()) catch_up_.note_absence();
+  standby_ = is_standby;
   engine_.share_rates(static_cast<double>(std::max<std::size_t>(lanes.size(), 1)) / layout_.partitions);
   if (same) return;
   lanes_ = std::move(lanes);
@@ -225,7 +232,7 @@ void Dispatcher::follow_leases() {
   }
   pending_ = std::move(pending);
   show_pending({});
-  catch_up_.note_own(consumers);
+  if (catches_up()) catch_up_.note_own(consumers);
   receiver_->listen(std::move(consumers));
 }
 

@@ -48,6 +48,9 @@ class Dispatcher final : public JobSource {
                                                                  const std::function<void()>& round);
   void repeat(const std::stop_token& stopping, const std::function<void()>& round);
   void receive();
+  [[nodiscard]] bool catches_up() const {
+    return engine_.settings().drive == Drive::threads && !part_.declared().hears.empty();
+  }
   /// The owner of partition 0 imports.
   void run_importer(Importer& importer) {
     importer.poll(engine_.context().leases.held(lane_lease(0)).has_value(), poll_);
@@ -92,6 +95,7 @@ class Dispatcher final : public JobSource {
   std::map<std::string, std::map<std::string, std::uint64_t>> pending_;  ///< by context and durable, of our lanes
   std::mutex mutex_;
   std::set<JobPtr> unanswered_;
+  Instant received_at_ = clock_.steady();
   Instant next_extension_{};
   Instant next_deferral_{};
   Instant next_versions_{};

@@ -65,9 +65,11 @@ void Importer::poll(bool active, std::chrono::milliseconds timeout) try {
   import_batch();
   const std::scoped_lock lock(mutex_);
   failure_.clear();
+  has_polled_ = true;
 } catch (const Error& error) {
   const std::scoped_lock lock(mutex_);
   failure_ = "cannot import " + consumer_.filter + ": " + error.what();
+  has_polled_ = true;
   throw;
 }
 

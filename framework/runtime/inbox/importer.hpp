@@ -17,6 +17,9 @@ class Importer {
 
   /// Why the last poll failed; empty if it succeeded. Thread-safe.
   [[nodiscard]] std::string failure() const;
+  /// Before that, the broker does not know the stream of its consumer. Thread-safe.
+  [[nodiscard]] bool has_polled() const { return has_polled_; }
+  [[nodiscard]] const std::string& consumer() const { return consumer_.name; }
 
  private:
   void receive(bool active, std::chrono::milliseconds timeout);
@@ -29,6 +32,7 @@ class Importer {
   std::unique_ptr<Receiver> receiver_;
   std::vector<Delivery> batch_;  ///< stays here while the database fails
   bool was_active_ = false;
+  std::atomic<bool> has_polled_ = false;
   mutable std::mutex mutex_;
   std::string failure_;
 };

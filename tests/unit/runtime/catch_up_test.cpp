@@ -1,0 +1,75 @@
+// The rounds with which timers and first calls wait for the broker's messages.
+#include "runtime/inbox/catch_up.hpp"
+
+#include "memory/memory_broker.hpp"
+#include "memory/memory_store.hpp"
+#include "testing/virtual_clock.hpp"
+
+#include <gtest/gtest.h>
+
+namespace quadrille::runtime {
+namespace {
+
+class CatchUpRounds : public ::testing::Test {
+ protected:
+  CatchUpRounds() {
+    broker_.ensure({.consumers = {{.name = "events", .filter = "evt.>"}, {.name = "imports", .filter = "rates.>"}}});
+    receiver_ = broker_.receiver();
+  }
+  void publish(const std::string& subject) {
+    const Message message{.subject = subject, .headers = {{"Nats-Msg-Id", std::to_string(++published_)}}};
+    static_cast<void>(broker_.publish(std::span(&message, 1)));
+  }
+  void handle(const std::string& consumer) {
+    receiver_->listen({consumer});
+    receiver_->ack(receiver_->receive(10, {}));
+  }
+  bool has_reached(TimePoint due) {
+    const CatchUp::Consumers consumers{.events = {"events"}, .imports = {"imports"}};
+    static_cast<void>(catch_up_.step(consumers, due));  // ends a round that has begun earlier
+    return catch_up_.step(consumers, due).handled >= due;
+  }
+  TimePoint later() {
+    clock_.set(clock_.now() + std::chrono::seconds(1));
+    return clock_.now();
+  }
+
+  testing::VirtualClock clock_;
+  memory::MemoryBroker broker_{clock_};
+  memory::MemoryStore store_{clock_};
+  BacklogMark mark_;
+  CatchUp catch_up_{broker_, store_, clock_, mark_, "desk"};
+  std::unique_ptr<Receiver> receiver_;
+  int published_ = 0;
+};
+
+TEST_F(CatchUpRounds, WaitForAnExternalMessageAndThenForItsEvent) {
+  ASSERT_TRUE(has_reached(later()));
+  publish("rates.priced");
+  const auto due = later();
+  EXPECT_FALSE(has_reached(due));
+  publish("evt.0.rates.price.Priced");
+  handle("imports");
+  EXPECT_FALSE(has_reached(due));
+  handle("events");
+  EXPECT_TRUE(has_reached(due));
+}
+
+TEST_F(CatchUpRounds, PostponeFirstCallsAfterEveryAbsence) {
+  const std::array<std::function<void()>, 2> absences{[this] { catch_up_.note_own({"events"}); },
+                                                      [this] { catch_up_.note_absence(); }};
+  for (const auto& absence : absences) {
+    const auto recorded = later();
+    publish("evt.0.order.order.Placed");
+    clock_.set(clock_.now() + std::chrono::seconds(10));
+    absence();
+    EXPECT_FALSE(has_reached(recorded));
+    EXPECT_GT(mark_.call_wait(recorded, clock_.now()).count(), 0);
+    handle("events");
+    EXPECT_TRUE(has_reached(recorded));
+    EXPECT_EQ(mark_.call_wait(recorded, clock_.now()).count(), 0);
+  }
+}
+
+}  // namespace
+}  // namespace quadrille::runtime
