@@ -1,11 +1,23 @@
 #include "history/instances.hpp"
 
+#include "core/scope.hpp"
+
 #include <algorithm>
 #include <set>
 #include <utility>
 
 namespace quadrille::history {
 namespace {
+
+/// Rivals can emit the same event for the same cause. The event's newest mark names the one that did.
+std::string marked_step(const Graph& graph, const Happening& happening) {
+  const auto& steps = graph.before(happening.event);
+  if (steps.size() < 2 || happening.trace_context.empty()) return {};
+  const auto mark = Scope::of(happening.trace_context).newest_mark();
+  for (const auto step : steps)
+    if (Scope::mark_id(graph.step(step).full_name()) == mark) return graph.step(step).name;
+  return {};
+}
 
 /// END_STUCK cancels no timer and closes no wait, so it can come again, and a real end counts instead of it.
 void add_end(const Graph& graph, Instance& instance, Graph::Node end) {
@@ -83,7 +95,7 @@ Instances::Place Instances::add(const Event& event, std::uint32_t place, std::in
     const bool lacks_cause = happening.cause < 0 && !event.causation_id.empty();
     // A participant has the causes of its timers and commands, so one that it lacks is the event of another.
     if (!lacks_cause || declared_.is_complete())
-      happening.step = declared_.step_between(event.source, cause, happening.event);
+      happening.step = declared_.step_between(event.source, cause, happening.event, marked_step(declared_.graph(), happening));
     if (happening.step < 0 && lacks_cause) happening.step = declared_.only_emitter(event.source, happening.event);
     attribute_import(declared_, instance, event, happening);
     for (const auto& role : declared_.graph().event(happening.event).roles) {
