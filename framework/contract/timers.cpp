@@ -38,6 +38,12 @@ bool is_timeout(const Model& model, const Step& timer) {
   return steers && timer.kind != v1::OBSERVER && timer.kind != v1::RETRIABLE;
 }
 
+/// A timer with a bound of its own belongs to an outer loop, which may enter the step's loop again.
+bool repeats_loop(const Step& timer, const Step& step) {
+  const auto events = timer.emits();
+  return !timer.bound && std::ranges::find_first_of(events, step.triggers) != events.end();
+}
+
 bool is_a_choice(const Model& model, const Step& step, const EventType& end) {
   return std::ranges::any_of(step.outcomes, [&](const OutcomeGroup& group) {
     return std::ranges::count(group.events, end.name) > 0 &&
@@ -125,7 +131,7 @@ bool ends_wait(const Model& model, const Step& timer, const Step& step, const Ev
   if (arming == nullptr) return false;
   const bool arms = arming->name == step.name;
   const bool exits = event.name == step.loop_exit();
-  if (arms && exits) return is_timeout(model, timer);
+  if (arms && exits) return is_timeout(model, timer) || repeats_loop(timer, step);
   // A timer that competes with its own arming step limits that step's wait for its result.
   if (arms && !step.pending.empty() && step.is_rival_of(timer)) return event.name != step.pending;
   // A failure that is not public has a consumer, and in a loop that one decides on the next round.
