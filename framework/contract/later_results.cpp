@@ -49,6 +49,11 @@ void link(const Model& model, Participant& participant, Step& step, Step& first)
       add_new(step.open_events, event.short_name);
   for (const auto& other : participant.steps)
     if (&other != &step && other.is_rival_of(first)) add_new(step.settles, other.name);
+  // Undoing a late success makes the compensation's calls, and their provider forgets keys just as soon.
+  const auto* compensation = participant.find_step(step.compensated_by);
+  if (const auto undo = std::ranges::find(participant.steps, step.undone_by, &Step::name);
+      undo != participant.steps.end() && !undo->resend_within)
+    undo->resend_within = compensation != nullptr ? compensation->resend_within : first.resend_within;
 }
 
 }  // namespace

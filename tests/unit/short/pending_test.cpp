@@ -199,6 +199,17 @@ TEST(PendingContracts, AreSound) {
             "");
 }
 
+TEST(PendingContracts, ALateRefundHasTheResendWindowOfTheCompensation) {
+  const quadrille::embedded::TemporaryFolder folder;
+  auto text = quadrille::content(quadrille::root() / "tests/unit/short/pending.proto");
+  const std::string refund = "returns (Refunded);";
+  std::ofstream(folder.path() / "saga.proto")
+      << text.replace(text.find(refund), refund.size(),
+                      "returns (Refunded) { option (quadrille.v1.step) = { resend_within: { seconds: 15 } }; }");
+  const quadrille::checker::Contracts contracts({folder.path()}, {folder.path()});
+  EXPECT_EQ(contracts.reading().model.find_participant("payment")->find_step("UndoLateCharge")->resend_within, 15s);
+}
+
 TEST(PendingContracts, MistakesGetTheirRepair) {
   const std::vector<std::array<std::string, 4>> mistakes{
       {"pending", R"(until: "Notice")", R"(until: "Notize")", R"(write "Notice")"},
