@@ -114,7 +114,7 @@ TEST_F(LaterResults, OrdinaryNoticesParkNothingAndChangeNothingTwice) {
   EXPECT_EQ(parked(), "");
   EXPECT_EQ(stuck_events(), "0");
   EXPECT_EQ(as_owner("SELECT cents FROM orders WHERE id = 1"), "11");
-  EXPECT_EQ(store_->begin()->quantities().find("takings").value().total, 1);
+  EXPECT_EQ(store_->begin()->quantities().find("takings").value_or(quadrille::Quantities::Quantity{}).total, 1);
   EXPECT_EQ(garage_.refunds, 0);
 }
 
@@ -244,12 +244,13 @@ TEST_F(LaterResults, RecoveryRestoresTheReferenceOfAnImmediateResult) {
   book("declined", "Dropped");
   as_owner("DELETE FROM quadrille.correlations");
   const auto transaction = store_->begin();
+  const quadrille::runtime::Part part(garage_);
   for (const std::string id : {"now", "declined"}) {
-    const auto stream = part_->stream_of(id);
+    const auto stream = part.stream_of(id);
     const auto events = transaction->events().load(std::span(&stream, 1)).at(stream);
     const auto result =
         std::ranges::find(events, id == "now" ? "hire.Charged" : "hire.Declined", &quadrille::Event::type);
-    quadrille::recover::restore_saga_rows(part_->model(), part_->declared(), *part_->step("Charge").declared,
+    quadrille::recover::restore_saga_rows(part.model(), part.declared(), *part.step("Charge").declared,
                                           std::vector{&*result}, *transaction);
     EXPECT_EQ(transaction->sagas().correlated_key("charge_id", "ch_" + id), id);
   }
