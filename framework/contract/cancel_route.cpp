@@ -4,6 +4,7 @@
 #include "contract/durations.hpp"
 #include "contract/identity.hpp"
 #include "contract/read_step.hpp"
+#include "contract/short_form.hpp"
 
 #include <algorithm>
 
@@ -146,11 +147,14 @@ std::optional<Fault> CancelRoute::check_aggregates() const {
 std::optional<Fault> CancelRoute::find_refusal() {
   std::string what = "its pivot " + pivot->name + " has no failure that cancels it";
   std::string repair;
+  const auto* service = file_.pool()->FindServiceByName(pivot->service);
+  const auto references = service == nullptr ? std::set<std::string>() : notice_references(*service);
   for (const auto& name : pivot->emits()) {
     const auto& event = model_.events.at(name);
     if (!event.failure || !cancels(event)) continue;
     const auto lacking = std::ranges::find_if(event.fields, [&](const Field& field) {
       const auto* source = start->find_field(field.name);
+      if (source == nullptr && references.contains(field.name)) return false;
       return (source == nullptr || source->type != field.type) && (field.name != "reason" || !has_reason(event));
     });
     if (lacking == event.fields.end()) {

@@ -79,7 +79,8 @@ std::vector<Fault> short_form_faults(const FileDescriptor& file) {
   return faults;
 }
 
-const FieldDescriptor* uncopied_field(const Descriptor& source, const Descriptor& target, std::string_view except) {
+const FieldDescriptor* uncopied_field(const Descriptor& source, const Descriptor& target,
+                                      const std::set<std::string>& except) {
   if (const auto trigger = trigger_option(source); trigger && trigger->join() == v1::Trigger::ANY) {
     for (int i = 0; i < source.field_count(); ++i)
       if (const auto* event = source.field(i)->message_type(); event != nullptr && is_event(*event))
@@ -89,11 +90,19 @@ const FieldDescriptor* uncopied_field(const Descriptor& source, const Descriptor
   for (int i = 0; i < target.field_count(); ++i) {
     const auto* field = target.field(i);
     const auto* origin = source.FindFieldByName(field->name());
-    if (origin == nullptr && std::string(field->name()) == except) continue;
+    if (origin == nullptr && except.contains(std::string(field->name()))) continue;
     const auto option = field_option(*field);
     if (origin == nullptr ? !option.key() && !option.command_key() : !same_field_type(*origin, *field)) return field;
   }
   return nullptr;
+}
+
+std::set<std::string> notice_references(const google::protobuf::ServiceDescriptor& service) {
+  std::set<std::string> names;
+  for (int i = 0; i < service.method_count(); ++i)
+    if (const auto& rpc = *service.method(i); step_option(rpc).has_finishes())
+      if (const auto* reference = key_field(*rpc.input_type())) names.emplace(reference->name());
+  return names;
 }
 
 const Descriptor* copied_event(const google::protobuf::MethodDescriptor& method) {
@@ -103,8 +112,12 @@ const Descriptor* copied_event(const google::protobuf::MethodDescriptor& method)
     return start != nullptr && is_event(*start) ? start : nullptr;
   }
   if (!option.passes_on() || !option.has_timeout() ||
-      uncopied_field(*method.input_type(), *method.output_type(), option.reason().empty() ? "" : "reason") == nullptr)
+      uncopied_field(*method.input_type(), *method.output_type(), {option.reason().empty() ? "" : "reason"}) == nullptr)
     return nullptr;
+  for (int i = 0; i < method.service()->method_count(); ++i)  // only the pending event of a waiting step arms a timer
+    if (const auto other = step_option(*method.service()->method(i));
+        other.finishes().step() == option.timeout().armed_by() && other.continues_size() == 1)
+      return method.file()->FindMessageTypeByName(other.continues(0));
   const auto* arming = method.service()->FindMethodByName(option.timeout().armed_by());
   const auto* event = arming == nullptr ? nullptr : arming->output_type();
   if (event != nullptr && !is_event(*event) && event->field_count() > 0) event = event->field(0)->message_type();
@@ -137,8 +150,9 @@ std::optional<Fault> passing_fault(const google::protobuf::MethodDescriptor& met
     return fault("its participant uses the long C++ form", ", or set short_code: true in the participant option");
   if (!is_event(event)) return fault("its output is not one event", "");
   const auto* copied = copied_event(method);
-  if (const auto* field = uncopied_field(copied != nullptr ? *copied : *method.input_type(), event,
-                                         option.reason().empty() ? "" : "reason"))
+  auto may_be_empty = event_option(event).failure() ? notice_references(*method.service()) : std::set<std::string>();
+  if (!option.reason().empty()) may_be_empty.insert("reason");
+  if (const auto* field = uncopied_field(copied != nullptr ? *copied : *method.input_type(), event, may_be_empty))
     return fault((copied != nullptr ? std::string(copied->name()) : "its trigger") + " cannot fill the field " +
                      std::string(field->name()) + " of " + std::string(event.name()),
                  ", or give that message a field of that name and type");
