@@ -22,18 +22,21 @@ Ruling Rules::judge_finish(const contract::Step& step, const Scope& scope, std::
   return {.is_late = true};
 }
 
-std::vector<const Fact*> Rules::open_waits(const contract::Step& compensation, const Scope& scope,
+std::vector<const Fact*> Rules::open_waits(const contract::Step& step, const Scope& scope,
                                            std::span<const Fact> facts) const {
   std::vector<const Fact*> open;
-  for (const auto* finisher : plans_.at(&compensation).undoes) {
-    if (finisher->finishes.empty()) continue;
-    const auto& first = *participant_.find_step(finisher->finishes);
+  for (const auto& finisher : participant_.steps) {
+    if (finisher.finishes.empty() || finisher.finishes == step.name) continue;
+    const auto& plan = plans_.at(&finisher);
+    if (plan.compensation != &step && !step.is_rival_of(finisher)) continue;
+    const auto& first = *participant_.find_step(finisher.finishes);
     const auto& id = plans_.at(&first).mark;
     for (auto pending = facts.begin(); pending != facts.end(); ++pending) {
       const auto ends_it = [&](const Fact& later) {
-        if (is_by(later, *finisher)) return later.scope.mark(id) == pending->scope.mark(id);
-        return is_by(later, compensation) && !compensation.leaves_open(*later.type) &&
-               pending->scope.is_within(later.scope);
+        if (is_by(later, finisher)) return later.scope.mark(id) == pending->scope.mark(id);
+        const bool undoes = plan.compensation != nullptr && is_by(later, *plan.compensation) &&
+                            !plan.compensation->leaves_open(*later.type);
+        return (undoes || plan.decisions.contains(later.type)) && pending->scope.is_within(later.scope);
       };
       if (pending->type->name == first.pending && pending->scope.is_within(scope) &&
           std::none_of(std::next(pending), facts.end(), ends_it))

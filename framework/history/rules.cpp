@@ -67,6 +67,7 @@ Rules::Rules(const contract::Model& model, const contract::Participant& particip
     plan_rivals(step, plan);
     for (const auto& name : step.stops) plans_.at(participant.find_step(name)).stopped_by.push_back(&step);
     if (!step.stops.empty()) relevant.insert(plan.emits.begin(), plan.emits.end());
+    if (!step.pending.empty()) with_payload_.insert(&model.events.at(step.pending));
     if (!step.finishes.empty()) with_payload_.insert(plan.emits.begin(), plan.emits.end());
     plan.loop = contract::undo_loop(whole_file == nullptr ? model : *whole_file, step);
     relevant.insert(plan.decisions.begin(), plan.decisions.end());

@@ -41,7 +41,7 @@ struct Ruling {
   bool is_unassigned = false;  ///< an item of a fan-out undoes something, but no event is known to be this item's
   /// The step finishes another one, but the saga has gone on without its result. It runs, and a success is undone.
   bool is_late = false;
-  std::vector<const Fact*> to_withdraw{};    ///< of a compensation: the pending events that have no result yet
+  std::vector<const Fact*> to_withdraw{};    ///< of a compensation or a rival: the pending events without a result
   const Fact* may_have_postponed = nullptr;  ///< the compensation's own second choice has led straight back to it
 
   /// Why it is forbidden, as a clause.
@@ -69,6 +69,10 @@ class Rules {
   /// Whether the event of a forbidden run turns the saga both ways. Any other one may handle a late arrival on purpose.
   [[nodiscard]] bool contradicts(const contract::Step& step, const Ruling& ruling,
                                  const contract::EventType& event) const;
+  /// Whether an event of this type settles the step's question.
+  [[nodiscard]] bool decides(const std::string& event, const contract::Step& step) const {
+    return plans_.at(&step).decisions.contains(model_.find_event(event));
+  }
   /// Adds the run to the scope of its events, if later rulings have to know what it has led to.
   void mark(const contract::Step& step, Scope& scope, std::span<const Fact> facts) const;
 
@@ -103,7 +107,7 @@ class Rules {
   [[nodiscard]] bool has_led_to(const Fact& fact, const Scope& scope) const;
   [[nodiscard]] Ruling judge_race(const contract::Step& step, const Scope& scope, std::span<const Fact> facts) const;
   [[nodiscard]] Ruling judge_finish(const contract::Step& step, const Scope& scope, std::span<const Fact> facts) const;
-  [[nodiscard]] std::vector<const Fact*> open_waits(const contract::Step& compensation, const Scope& scope,
+  [[nodiscard]] std::vector<const Fact*> open_waits(const contract::Step& step, const Scope& scope,
                                                     std::span<const Fact> facts) const;
   [[nodiscard]] Ruling judge_compensation(const contract::Step& step, const Scope& scope,
                                           std::span<const Fact> facts) const;

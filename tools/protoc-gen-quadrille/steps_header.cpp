@@ -124,9 +124,7 @@ class ClassWriter {
   [[nodiscard]] static std::string withdraw_function(const Step& step) {
     return "withdraw_" + contract::snake_case(step.declared.finishes);
   }
-  [[nodiscard]] static bool can_withdraw(const Step& step) {
-    return !step.declared.finishes.empty() && !step.declared.compensated_by.empty();
-  }
+  [[nodiscard]] static bool can_withdraw(const Step& step) { return !step.declared.finishes.empty(); }
   [[nodiscard]] bool needs_no_code(const Step& step) const {
     return contract::late_step_of(participant_, step.declared) != nullptr;
   }
@@ -147,7 +145,8 @@ class ClassWriter {
     function(trigger(step), "");
     function(trigger(step), "State");
     if (!can_withdraw(step)) return;
-    line("  // " + step.declared.compensated_by + " calls this first if " + step.declared.finishes + " still waits:");
+    line("  // Called when a compensation, a timeout or a cancellation ends the wait of " + step.declared.finishes +
+         ":");
     line("  virtual void " + withdraw_function(step) + "(const " + pending(step) + "&, Step&) {}");
   }
 

@@ -156,13 +156,14 @@ void CallJournal::end_command() {
 CallsByName CallJournal::conclude(TimePoint now) {
   auto all = std::exchange(handed_over, {});
   for (auto& [name, call] : all) call.expires_at = now + call_retention;
+  for (const auto index : lost) apply(calls.records[index], CallEvent::not_answered);
   for (std::size_t i = 0; i < calls.records.size(); ++i)
     if (auto& call = calls.records[i];
-        undecided.contains(i) || (call.is_open() && call.is_confirmed() && !reached.contains(i)))
+        undecided.contains(i) || lost.contains(i) || (call.is_open() && call.is_confirmed() && !reached.contains(i)))
       abandon(call, now);
   close_attempt(calls.records, true, now);
   for (auto& call : std::exchange(calls.records, {})) all[{call.saga_id, call.name}] = call;
-  reached = unsaved = undecided = {};
+  reached = unsaved = undecided = lost = {};
   return all;
 }
 

@@ -38,6 +38,7 @@ struct CallJournal {
   std::set<std::size_t> reached;    ///< indexes into calls.records
   std::set<std::size_t> unsaved;    ///< whose results commit with the start of the next call
   std::set<std::size_t> undecided;  ///< which are listed for an operator if the steps commit
+  std::set<std::size_t> lost;       ///< sent at most once and given up; they commit as unknown, and are listed too
   CallsByName handed_over;
   std::string reused{};  ///< the keys of stored answers that the steps got, and that no retry asks for again
   std::optional<Outages::Wait> outage{};  ///< set if the step has failed because a provider is away

@@ -89,6 +89,7 @@ std::optional<std::string> StepCalls::note_answer(std::size_t index, std::option
   const auto effect = terms.effect_of && answer ? terms.effect_of(*answer) : is_false ? nothing_to_reverse : unclear;
   // A mail is no reason for a refusal, and reverses nothing.
   if (!terms.answer_if_lost || effect != nothing_to_reverse) unreversed_.note_answer(index, effect);
+  if (terms.answer_if_lost && answer == terms.answer_if_lost) run_.journal.lost.insert(index);
   return answer;
 }
 
@@ -233,7 +234,8 @@ std::optional<std::string> StepCalls::send(std::size_t index, CallStatus before,
   };
   const auto give_up = [&](std::string_view answer) {
     if (const auto* log = run_.part.step_log())
-      log->warn("the call " + records_[index].key() + " may not have arrived, and is sent at most once",
+      log->warn("the call " + records_[index].key() + (is_resend_ ? " was interrupted" : " got no clear answer") +
+                    ", and is sent at most once; `quadrille calls list` shows it until it is dismissed",
                 {.saga = run_.cause.saga_id, .step = run_.step.name});
     end_with(CallEvent::answered, std::string(answer));
     return records_[index].answer;
@@ -253,6 +255,25 @@ std::optional<std::string> StepCalls::send(std::size_t index, CallStatus before,
     end_with(is_unknown ? CallEvent::not_answered : CallEvent::not_applied, {});
     throw;
   }
+}
+
+void StepCalls::without_obligation(const std::function<void()>& function) {
+  const auto earlier_errors = errors_;
+  const auto earlier_answers = unreversed_;
+  const auto forget = [&] {
+    for (const auto& [index, error] : errors_)
+      if (!earlier_errors.contains(index) && !records_[index].has_answer())
+        apply(records_[index], CallEvent::only_read);
+    errors_ = earlier_errors;
+    unreversed_ = earlier_answers;
+  };
+  try {
+    function();
+  } catch (const std::exception&) {
+    if (!stop_ && !run_.database.has_failed()) forget();
+    throw;
+  }
+  forget();
 }
 
 void StepCalls::step_returned() const {

@@ -47,6 +47,8 @@ class StepCalls {
   [[nodiscard]] bool is_within_call() const { return current_.has_value(); }
   /// Within a call's function: an earlier sending of this call may have been applied.
   [[nodiscard]] bool is_resend() const { return is_resend_; }
+  /// Runs `function`, whose calls are harmless whether they arrive or not. None of them is listed for an operator.
+  void without_obligation(const std::function<void()>& function);
   void step_returned() const;
   /// Called while the step's exception is handled. `by_effect`: a function of Step has thrown it.
   void step_threw(bool by_effect);

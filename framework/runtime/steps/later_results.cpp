@@ -58,15 +58,18 @@ MessagePtr StepRunner::as_late(MessagePtr outcome) const {
   return converted;
 }
 
-void StepRunner::withdraw_pending(const detail::StepCode& code) {
+void StepRunner::withdraw_pending(const detail::StepCode& code, const Message* outcome) {
   for (const auto* pending : admission_.ruling().to_withdraw)
     for (const auto& finisher : run_.part.declared().steps) {
       if (!code.withdraw || finisher.finishes.empty() || finisher.continues.front() != pending->type->name) continue;
+      if (outcome != nullptr &&
+          !run_.part.rules().decides(std::string(detail::unwrapped(*outcome).GetTypeName()), finisher))
+        continue;
       const auto event = run_.part.parse(pending->type->name, pending->payload);
       try {
-        code.withdraw(run_.part.step(finisher.name).index, *event);
+        // A success that still arrives is undone, so neither the saga nor an operator has to try again.
+        calls_.without_obligation([&] { code.withdraw(run_.part.step(finisher.name).index, *event); });
       } catch (const std::exception& error) {
-        // A success that still arrives is undone, so the saga need not wait for another try.
         if (run_.database.has_failed()) throw;
         log(detail::LogLevel::warn, "the saga goes on although " + pending->type->short_name +
                                         " may not be withdrawn: " + without_personal(error.what(), *event));

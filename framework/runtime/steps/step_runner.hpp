@@ -82,7 +82,8 @@ class StepRunner final : public detail::Runner {
   [[nodiscard]] std::string objection_to(const Message& outcome) const;
   /// Turns a success into the step's late event. Null for any other outcome.
   [[nodiscard]] MessagePtr as_late(MessagePtr outcome) const;
-  void withdraw_pending(const detail::StepCode& code);
+  /// A compensation does that first. A rival of the waiting step does it afterwards, if its `outcome` ends the wait.
+  void withdraw_pending(const detail::StepCode& code, const Message* outcome = nullptr);
   /// Calls the compensation of `finisher` for the success in `late`.
   void undo_late(const contract::Step& finisher, const Message& late, const detail::StepCode& code);
   [[nodiscard]] MessagePtr pass_on(const detail::StepEntry& entry, const Message& trigger);

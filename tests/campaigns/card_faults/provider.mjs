@@ -128,7 +128,7 @@ export class FaultyProvider {
     const body = path === 'charges' ? this.#charge(order, amount)
       : path === 'refunds' ? this.#refund(this.charges.get(charge)) : this.#withdraw(this.charges.get(charge));
     const answer = {status: 200, body};
-    // No step waits for the answer to a withdrawal, so the operator dismisses a failed one.
+    // No step waits for the answer to a withdrawal, so no operator looks it up.
     if (path !== 'withdrawals') this.applied.set(key, answer);
     return answer;
   }

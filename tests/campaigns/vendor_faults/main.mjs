@@ -18,6 +18,7 @@ const mock = new Mock(vendors[name], tokenFile, below);
 const flag = vendors[name].decline ? '--bank' : '--mail';
 const payment = [`${flag}-url`, await mock.listen(), `${flag}-token-file`, tokenFile, `${flag}-timeout`, `${requestTimeoutMs}ms`];
 const shop = new Shop(bin, folder, {name: 'vendor-shop', flags: {payment}, variables: {VENDOR: name}});
+const isMail = !vendors[name].decline;
 let kills = 0;
 
 async function placeOrders() {
@@ -50,14 +51,15 @@ async function endings() {
 /**
  * Compares the mock's ledger with the orders.
  * @param {Map<string, string>} ended
+ * @param {Set<string>} listed the orders in `quadrille calls list`
  */
-function audit(ended) {
-  const isMail = !vendors[name].decline;
+function audit(ended, listed) {
   return orders.flatMap(({order_id: id, account, item, cents}) => {
     const applied = [...mock.ledger.values()].filter(({order}) => order === id);
     const isDeclined = account === 'empty' && !isMail;
     const shouldShip = item === 'book' && !isDeclined;
-    const isRight = isMail ? applied.length <= 1 : applied.length === (isDeclined ? 0 : 1) &&
+    const isRight = isMail ? applied.length === 1 || (applied.length === 0 && listed.has(id)) :
+      !listed.has(id) && applied.length === (isDeclined ? 0 : 1) &&
       applied.every((charge) => charge.cents === cents && charge.refunds === (shouldShip ? 0 : 1));
     return isRight && ended.get(id).endsWith('Completed') === shouldShip ? [] : [`${id}: ${ended.get(id)}, ${JSON.stringify(applied)}`];
   });
@@ -73,9 +75,9 @@ try {
   })()]);
   const ended = await waitFor('all orders to end', () => endings().then((all) => all.size === orders.length ? all : sleep(1500, null)));
   const listed = JSON.parse(await waitFor('the list of calls', () => shop.quadrille('calls', 'list', '--format', 'json')));
-  const violations = [...audit(ended), ...listed.map((call) => `the call of ${call.aggregate} is listed`), ...shop.crashes];
+  const violations = [...audit(ended, new Set(listed.map((call) => call.aggregate))), ...shop.crashes];
   const counts = [...mock.counts].map(([what, count]) => `${count} ${what}`).join(', ');
-  console.log(`${name}: ${ended.size} orders, ${mock.ledger.size} applied, ${kills} kills, ${counts}; ${violations.length} violations`);
+  console.log(`${name}: ${ended.size} orders, ${mock.ledger.size} applied, ${listed.length} listed, ${kills} kills, ${counts}; ${violations.length} violations`);
   for (const violation of violations) console.error(violation);
   process.exitCode = violations.length > 0 ? 1 : 0;
 } catch (error) {

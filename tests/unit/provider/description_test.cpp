@@ -229,7 +229,8 @@ TEST_F(DescribedProvider, AMailIsSentAtMostOnceAndItsStepGoesOn) {
   shop.world.advance(1min);
   EXPECT_EQ(shop.count<OrderCompleted>(), 2);
   EXPECT_EQ(server.requests().size(), 3U) << "only the mail that got a 429 is sent again";
-  EXPECT_THAT(shop.listed(), IsEmpty());
+  const auto is_unknown = ::testing::Property(&quadrille::CallRecord::is_unknown, true);
+  EXPECT_THAT(shop.listed(), ElementsAre(is_unknown)) << "the mail whose answer was lost";
   EXPECT_THAT(result_of([&](Step& step) { static_cast<void>(bank->post(step, "/mails").text("id")); }),
               HasSubstr("does not ask is_lost()"));
   EXPECT_THAT(post(), HasSubstr("does not ask is_lost()")) << "it must not pass for a success";
@@ -250,6 +251,7 @@ TEST_F(DescribedProvider, ACallThatIsMadeOnceIsNotRepeatedAfterACrash) {
   shop.world.advance(5min);
   EXPECT_EQ(sent, 1);
   EXPECT_THAT(results, ElementsAre(true, false));
+  EXPECT_EQ(shop.listed().size(), 1U);
   EXPECT_EQ(shop.count<OrderCompleted>(), 1);
 }
 

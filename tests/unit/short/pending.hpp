@@ -52,8 +52,16 @@ inline void add_shop(quadrille::testing::Choreography& system, Effects& effects)
 
 /// Every payment finishes later.
 struct Desk : pending_pivot::steps::Desk {
-  ChargeResult charge(const pending_pivot::Checked&, Step&) override { return pending_pivot::Pending{}; }
-  FinishChargeResult finish_charge(const pending_pivot::Notice&, Step&) override { return pending_pivot::Charged{}; }
+  ChargeResult charge(const pending_pivot::Checked& ticket, Step&) override {
+    return quadrille::testing::message<pending_pivot::Pending>("charge_id: 'ch_" + ticket.id() + "'");
+  }
+  FinishChargeResult finish_charge(const pending_pivot::Notice& notice, Step&) override {
+    return quadrille::from<pending_pivot::Charged>(notice);
+  }
+  void withdraw_charge(const pending_pivot::Pending& pending, Step& step) override {
+    step.call("withdraw", [&](const std::string&) { withdrawn.push_back(pending.charge_id()); });
+  }
+  Effects withdrawn;
 };
 
 struct Deposits : pending_orchestrated::steps::Payment {

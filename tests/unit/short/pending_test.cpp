@@ -90,13 +90,26 @@ TEST_F(OrWaits, PivotWithoutACompensationParksALateSuccess) {
   system.add<Desk>().add<pending_pivot::steps::Gate>();
   const auto paid = system.when(message<pending_pivot::BookTicket>("id: 'paid'"));
   const auto late = system.when(message<pending_pivot::BookTicket>("id: 'late'"));
-  system.when(message<pending_pivot::Notice>("id: 'paid'"));
+  system.when(message<pending_pivot::Notice>("charge_id: 'ch_paid'"));
   system.advance(1h).expect_state(paid, SagaState::completed);
   system.expect_state(late, SagaState::cancelled);
   EXPECT_EQ(system.count<pending_pivot::Declined>(), 1);
-  system.when(message<pending_pivot::Notice>("id: 'late'"));
+  system.when(message<pending_pivot::Notice>("charge_id: 'ch_late'"));
   EXPECT_THAT(system.stuck("desk"), ElementsAre(HasSubstr("write code for step UndoLateCharge")));
   EXPECT_EQ(system.count<pending_pivot::Issued>(), 1);
+}
+
+TEST_F(OrWaits, WhateverEndsTheWaitOfAPivotWithdrawsItsPaymentOnce) {
+  auto desk = std::make_unique<Desk>();
+  const auto& withdrawn = desk->withdrawn;
+  system.add(std::move(desk)).add<pending_pivot::steps::Gate>();
+  for (const std::string id : {"paid", "lapsed", "cancelled"})
+    system.when(message<pending_pivot::BookTicket>("id: '" + id + "'"));
+  system.when(message<pending_pivot::Notice>("charge_id: 'ch_paid'"));
+  system.when(message<pending_pivot::CancelTicket>("id: 'cancelled'"));
+  system.advance(1h);
+  EXPECT_THAT(withdrawn, ElementsAre("ch_cancelled", "ch_lapsed"));
+  EXPECT_EQ(system.count<pending_pivot::Dropped>(), 2);
 }
 
 struct Retrying : pending_retry::steps::Payment {
@@ -107,6 +120,9 @@ struct Retrying : pending_retry::steps::Payment {
   FinishChargeResult finish_charge(const pending_retry::Notice& notice, Step&) override {
     return quadrille::from<pending_retry::Charged>(notice);
   }
+  void withdraw_charge(const pending_retry::Pending& pending, Step& step) override {
+    step.call("withdraw", [&](const std::string&) { effects.push_back("withdraw " + pending.charge_id()); });
+  }
   pending_retry::LateChargeUndone undo_late_charge(const pending_retry::ChargedLate& late, Step& step) override {
     step.call("refund", [&](const std::string&) { effects.push_back(late.result().charge_id()); });
     return quadrille::from<pending_retry::LateChargeUndone>(late);
@@ -115,7 +131,8 @@ struct Retrying : pending_retry::steps::Payment {
 };
 
 struct Invoices : pending_retry::steps::Invoices {
-  RepeatResult repeat(const pending_retry::Declined&, Step& step) override {
+  RepeatResult repeat(const pending_retry::Declined& declined, Step& step) override {
+    EXPECT_EQ(declined.charge_id(), "ch_" + std::to_string(step.round().number)) << "from the pending event";
     if (step.round().last) return pending_retry::Abandoned{};
     return pending_retry::Repeated{};
   }
@@ -129,7 +146,7 @@ TEST_F(OrWaits, OnlyTheCurrentTryOfALoopCounts) {
     system.when(message<pending_retry::Notice>("charge_id: '" + id + "'"));
   system.advance(1h).expect_state(saga, SagaState::completed);
   EXPECT_EQ(system.count<pending_retry::Charged>(), 1);
-  EXPECT_THAT(effects, ElementsAre("ch_1", "ch_2"));
+  EXPECT_THAT(effects, ElementsAre("withdraw ch_1", "withdraw ch_2", "ch_1", "ch_2"));
 }
 
 TEST_F(OrWaits, OrchestratorWaitsAndItsResendsBeginNoSecondWait) {
