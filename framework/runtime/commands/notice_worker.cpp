@@ -49,9 +49,12 @@ NoticeWorker::NoticeWorker(Engine& engine, CommandRunner& commands, const RetryP
       retry_(retry),
       queue_(notice_queue(context_.part.name())),
       has_routes_(!steps.empty()) {
-  for (const auto& name : steps)
-    for (const auto& event : context_.part.step(name).declared->continues)
-      awaiting_.emplace(event, &context_.part.step(name));
+  for (const auto& name : steps) {
+    const auto& step = context_.part.step(name);
+    const auto* first = context_.part.declared().find_step(step.declared->finishes);
+    for (const auto& event : first != nullptr ? first->emits() : step.declared->continues)
+      awaiting_.emplace(event, &step);
+  }
   task_.start([this] { return run(); }, std::chrono::minutes(1));
 }
 
@@ -93,9 +96,9 @@ void NoticeWorker::note_recorded(std::span<const Outbox::Entry> entries) {
   for (const auto& [position, event] : entries)
     for (auto [awaited, end] = awaiting_.equal_range(event.type); awaited != end; ++awaited) {
       const auto& step = *awaited->second;
-      const auto value = step.correlation.empty()
-                             ? event.stream.key
-                             : string_field(*context_.part.parse(event.type, event.payload), step.correlation);
+      const auto message = context_.part.parse(event.type, event.payload);
+      if (!step.correlation.empty() && message->GetDescriptor()->FindFieldByName(step.correlation) == nullptr) continue;
+      const auto value = step.correlation.empty() ? event.stream.key : string_field(*message, step.correlation);
       const std::scoped_lock lock(mutex_);
       if (opened_.size() < max_remembered) opened_[notice_stream(step.declared->name, value)] = 0;
       task_.wake(std::chrono::milliseconds(20));
@@ -121,20 +124,22 @@ Recurring::Pause NoticeWorker::run() try {
 
 void NoticeWorker::wake_awaited() {
   std::unique_lock lock(mutex_);
-  const auto opened = std::exchange(opened_, {});
+  waking_.merge(std::exchange(opened_, {}));
   lock.unlock();
-  if (opened.empty()) return;
+  if (waking_.empty()) return;
   const auto transaction = context_.store.begin();
   auto& pending = transaction->pending();
-  auto waiting = pending.following(queue_, opened, engine_.settings().batch);
-  if (waiting.empty()) return;
+  auto waiting = pending.following(queue_, waking_, engine_.settings().batch);
+  if (waiting.empty()) return waking_.clear();
   std::ranges::sort(waiting, {}, &WaitingMessage::message_id);  // the order of locks
   for (const auto& seen : waiting)
-    if (auto row = pending.find_waiting(queue_, seen.message_id); row && row->attempts == 0) {
+    if (auto row = pending.find_waiting(queue_, seen.message_id); row && row->attempts == 0 && !row->stuck) {
       row->due_at = row->first_failed_at;
+      row->reason = notice_is_due;
       pending.put_waiting(queue_, std::span(&*row, 1));
     }
   transaction->commit();
+  waking_.clear();
 }
 
 bool NoticeWorker::submit_due() {
@@ -263,6 +268,7 @@ const char* NoticeWorker::conclude_untaken(const Attempt& attempt, WaitingMessag
                                                        std::chrono::minutes(5));
     row.due_at = now < terms.keep_until ? std::min(now + pause, terms.keep_until) : now + pause;
     row.attempts = 0;
+    row.reason = notice_is_early;
     return nullptr;
   }
   const auto wait = attempt.job ? attempt.job->wait() : Wait{};

@@ -66,6 +66,7 @@ class NoticeWorker final : public JobSource {
   std::map<StreamName, std::uint64_t> opened_;  ///< notice streams whose wait has opened, each with version 0
   std::vector<JobPtr> finished_;
   // These belong to the task.
+  std::map<StreamName, std::uint64_t> waking_;  ///< taken from opened_, and kept after an error
   std::map<const Job*, Attempt> running_;
   std::vector<Attempt> ended_;
   Instant next_count_{};

@@ -6,6 +6,10 @@
 
 namespace quadrille::runtime {
 
+/// The reasons of a notice that has not failed. The first holds until a try has ended.
+inline constexpr const char* notice_is_due = "waits for its turn";
+inline constexpr const char* notice_is_early = "waits for its saga";
+
 /// A verified webhook, as the command of its step.
 struct Notice {
   const PlannedStep* step = nullptr;

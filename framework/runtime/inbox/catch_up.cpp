@@ -9,10 +9,6 @@
 namespace quadrille::runtime {
 namespace {
 
-/// A round ends this long after its last delivery, so that a hanging step cannot hold up all timers. The broker has
-/// redelivered the messages of a dead instance by then.
-constexpr std::chrono::seconds catch_up_patience{45};
-
 std::uint64_t end_of_stream(Broker& broker, const ConsumerProgress& consumer) try {
   return broker.last_sequence(consumer.name);
 } catch (const Error&) {
@@ -55,10 +51,9 @@ CatchUp::Progress CatchUp::step(const Consumers& consumers, TimePoint wanted) {
   const auto submitted = submitted_;
   auto returned_at = mark_.returned_at.load();
   lock.unlock();
-  has_returned_ |= returned_at != TimePoint::min();
-  if (progress_.handled >= std::max(wanted, interrupted_at) && !has_returned_) return progress_;
+  if (progress_.handled >= std::max(wanted, interrupted_at) && returned_at == TimePoint::min()) return progress_;
 
-  follow_imports(consumers.imports, interrupted_at);
+  follow_imports(consumers, interrupted_at);
   if (imported_ < interrupted_at) return progress_;
   open(handling_, consumers.events, imported_, interrupted_at);
   open(receiving_, consumers.events, imported_, interrupted_at);
@@ -71,24 +66,25 @@ CatchUp::Progress CatchUp::step(const Consumers& consumers, TimePoint wanted) {
   if (handling_.goals.empty() || is_overdue(handling_)) {
     // The postponed steps go before the timers, because their messages were in the broker too.
     mark_.returned_at.compare_exchange_strong(returned_at, TimePoint::min());
-    has_returned_ = has_returned_ && !is_overdue(handling_) && has_postponed_steps();
-    handling_.is_open = has_returned_;
-    if (!has_returned_) progress_.handled = handling_.began;
+    handling_.is_open = has_postponed_steps() && !is_overdue(handling_);
+    if (!handling_.is_open) progress_.handled = handling_.began;
   }
   receiving_.is_open = !receiving_.goals.empty() && !is_overdue(receiving_);
   if (receiving_.goals.empty() && progress_.handled >= interrupted_at) progress_.received = receiving_.began;
   return progress_;
 }
 
-void CatchUp::follow_imports(const std::vector<std::string>& consumers, TimePoint earliest) {
-  if (consumers.empty()) {
+void CatchUp::follow_imports(const Consumers& consumers, TimePoint earliest) {
+  if (consumers.imports.empty()) {
     imported_ = std::max(clock_.now(), earliest);
     return;
   }
-  open(importing_, consumers, std::max(clock_.now(), earliest), earliest);
+  open(importing_, consumers.imports, std::max(clock_.now(), earliest), earliest);
   if (!importing_.goals.empty()) {
-    follow(importing_, broker_.progress(consumers), has_acknowledged);
-    std::erase_if(importing_.goals, [&](const auto& goal) { return std::ranges::count(consumers, goal.first) == 0; });
+    const auto reports = broker_.progress(consumers.imports);
+    for (const auto& name : consumers.failing)
+      if (std::ranges::count(reports, name, &ConsumerProgress::name) == 0) importing_.goals.erase(name);
+    follow(importing_, reports, has_acknowledged);
     imports_acknowledged_at_ = clock_.now();
   }
   const auto is_published = [this] {
@@ -98,20 +94,26 @@ void CatchUp::follow_imports(const std::vector<std::string>& consumers, TimePoin
   if (!importing_.is_open) imported_ = importing_.began;
 }
 
-bool CatchUp::has_postponed_steps() const {
-  return !store_.begin()->pending().list(participant_, {.reason = std::string(catching_up_reason)}, 1).empty();
+bool CatchUp::has_postponed_steps() {
+  const auto oldest = store_.begin()->pending().list(participant_, {.reason = std::string(catching_up_reason)}, 1);
+  if (oldest.empty()) return false;
+  if (std::exchange(oldest_postponed_, oldest.front().message_id) != oldest.front().message_id)
+    handling_.moved_at = clock_.steady();
+  return true;
 }
 
 void CatchUp::open(Round& round, const std::vector<std::string>& consumers, TimePoint began, TimePoint earliest) const {
   if (round.is_open && round.began >= earliest) return;
-  round = {.is_open = true, .began = began, .moved_at = clock_.steady(), .goals = {}};
+  round = {.is_open = true, .began = began, .moved_at = clock_.steady(), .reported_at = clock_.steady(), .goals = {}};
   for (const auto& name : consumers) round.goals.try_emplace(name);
 }
 
 bool CatchUp::is_overdue(const Round& round) const { return clock_.steady() >= round.moved_at + catch_up_patience; }
 
 void CatchUp::follow(Round& round, std::span<const ConsumerProgress> consumers, const HasReached& has_reached) {
-  bool has_moved = consumers.empty();  // a broker that reports nothing may hold any number of messages
+  // A broker that reports nothing may hold any number of messages.
+  bool has_moved = consumers.empty() && !round.goals.empty();
+  if (!has_moved) round.reported_at = clock_.steady();
   for (const auto& consumer : consumers) {
     const auto found = round.goals.find(consumer.name);
     if (found == round.goals.end()) continue;
@@ -120,11 +122,15 @@ void CatchUp::follow(Round& round, std::span<const ConsumerProgress> consumers, 
       goal.end = std::min(goal.end, consumer.delivered);
     else if (goal.end == UINT64_MAX)
       goal.end = end_of_stream(broker_, consumer);
-    const auto delivered = std::min(consumer.delivered, goal.end);
-    has_moved |= std::exchange(goal.delivered, delivered) != delivered;
+    const auto position = std::min(consumer.delivered, goal.end) + std::min(consumer.ack_floor, goal.end);
+    has_moved |= std::exchange(goal.position, position) != position;
     if (has_reached(consumer, goal.end)) round.goals.erase(found);
   }
   if (has_moved) round.moved_at = clock_.steady();
+  if (clock_.steady() >= round.reported_at + catch_up_patience)
+    throw Error(Disposition::retry, "timers wait, because the broker does not report the consumer " +
+                                        round.goals.begin()->first +
+                                        "; check that it exists, and that this participant may read its CONSUMER.INFO");
 }
 
 }  // namespace quadrille::runtime

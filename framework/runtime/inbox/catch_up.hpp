@@ -14,6 +14,10 @@
 
 namespace quadrille::runtime {
 
+/// A timer waits this long without progress, so that a hanging step cannot hold up all timers. The broker has
+/// redelivered the messages of a dead instance by then.
+inline constexpr std::chrono::seconds catch_up_patience{45};
+
 /// Finds out up to which time a participant has the broker's messages. A round notes the end of the broker's stream,
 /// and lasts until the consumers have reached it, so new traffic cannot prolong it.
 class CatchUp {
@@ -27,6 +31,8 @@ class CatchUp {
   struct Consumers {
     std::vector<std::string> events;   ///< of all partitions
     std::vector<std::string> imports;  ///< on the streams of external services
+    /// Those of the imports that fail. If the broker does not know one, its stream is missing, and holds no message.
+    std::vector<std::string> failing{};
   };
 
   /// Everything outlives this object.
@@ -46,12 +52,13 @@ class CatchUp {
  private:
   struct Goal {
     std::uint64_t end = UINT64_MAX;
-    std::uint64_t delivered = 0;
+    std::uint64_t position = 0;  ///< rises with each delivery and each acknowledgement up to the end
   };
   struct Round {
     bool is_open = false;
     TimePoint began{};
     std::chrono::steady_clock::time_point moved_at{};
+    std::chrono::steady_clock::time_point reported_at{};
     std::map<std::string, Goal> goals;  ///< of the consumers that have not reached theirs
   };
   using HasReached = std::function<bool(const ConsumerProgress&, std::uint64_t end)>;
@@ -59,8 +66,9 @@ class CatchUp {
   /// Does nothing if the round is open and has begun at `earliest` or later.
   void open(Round& round, const std::vector<std::string>& consumers, TimePoint began, TimePoint earliest) const;
   /// An external message becomes an event in the outbox, and reaches its steps once that is published.
-  void follow_imports(const std::vector<std::string>& consumers, TimePoint earliest);
-  [[nodiscard]] bool has_postponed_steps() const;
+  void follow_imports(const Consumers& consumers, TimePoint earliest);
+  /// A step that any instance has postponed until it has caught up. Each new one counts as progress of the round.
+  [[nodiscard]] bool has_postponed_steps();
   void follow(Round& round, std::span<const ConsumerProgress> consumers, const HasReached& has_reached);
   [[nodiscard]] bool is_overdue(const Round& round) const;
 
@@ -75,7 +83,7 @@ class CatchUp {
   Round handling_;
   Round receiving_;
   Progress progress_;
-  bool has_returned_ = false;  ///< and the steps that waited for that have not all run
+  std::string oldest_postponed_;  ///< its message id
   std::mutex mutex_;
   std::map<std::string, std::uint64_t> submitted_;  ///< by own consumer
   /// Messages that were delivered before this time may have gone to a dead instance or a lost connection.

@@ -155,8 +155,10 @@ void Dispatcher::hold_back_overtaking(std::vector<Deadline>& timers) {
   for (const auto& context : part_.declared().hears)
     for (std::uint32_t lane = 0; lane < partitions; ++lane)
       consumers.events.push_back(consumer_name(part_.name(), context, lane));
-  for (const auto& importer : importers_)
-    if (importer.failure().empty()) consumers.imports.push_back(importer.consumer());
+  for (const auto& importer : importers_) {
+    consumers.imports.push_back(importer.consumer());
+    if (!importer.failure().empty()) consumers.failing.push_back(importer.consumer());
+  }
   // With the option `key`, a message for the timer's aggregate may be in the engine of another instance.
   const bool may_be_elsewhere =
       partitions > 1 && std::ranges::any_of(part_.declared().steps, [](const auto& one) { return !one.key.empty(); });

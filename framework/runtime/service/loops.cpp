@@ -2,6 +2,7 @@
 
 #include "core/subject.hpp"
 #include "core/uuid.hpp"
+#include "runtime/timers/notice_hold.hpp"
 
 #include <cstdint>
 #include <vector>
@@ -53,7 +54,11 @@ Loops::Loops(const Part& part, const Ports& ports, const telemetry::Log& log, te
   commands_.emplace(*engine_, settings_.retry);
   if (settings_.drive == Drive::threads) notices_.emplace(*engine_, *commands_, settings_.retry, settings_.notice_steps);
   dispatcher_.emplace(*engine_, broker, settings_.retry, settings_.poll, settings_.layout);
-  sweeper_.emplace(*engine_, settings_.retry, Sweeper::Settings{.hold_back = [this](auto& timers) { dispatcher_->hold_back_overtaking(timers); }});
+  const auto hold_back = [this, hold = NoticeHold()](std::vector<Deadline>& timers) mutable {
+    dispatcher_->hold_back_overtaking(timers);
+    if (notices_ && !settings_.notice_steps.empty()) hold.hold_back(engine_->context(), timers);
+  };
+  sweeper_.emplace(*engine_, settings_.retry, Sweeper::Settings{.hold_back = hold_back});
   housekeeper_.emplace(*engine_, source);
   if (notices_) notices_->start();
 }

@@ -1,6 +1,7 @@
 // Notice routes together with `or_waits` and the saga option `cancel`.
 #include "hire.steps.hpp"
 #include "operations/recover/saga_rows.hpp"
+#include "runtime/commands/stored_notice.hpp"
 #include "system/http_api/stall.hpp"
 
 #include <gmock/gmock.h>
@@ -27,7 +28,7 @@ struct Garage : steps::Garage {
     if (notice.status() == "processing") return step.already_recorded();
     if (notice.status() == "failed") return step.refuse<Declined>("the payment failed");
     if (notice.status() == "authorized") step.call("capture", [&](const std::string&) { ++captures; });
-    if (notice.status() == "unreadable") throw std::runtime_error("not now");
+    if (notice.status() == "unreadable" || rejects_notices) throw std::runtime_error("not now");
     step.query("UPDATE orders SET cents = cents + 1 WHERE id = 1");
     step.give("takings", 1);
     return from<Charged>(state.last<Pending>(), notice);
@@ -46,6 +47,7 @@ struct Garage : steps::Garage {
   }
 
   std::atomic<bool> loses_charges = false;
+  std::atomic<bool> rejects_notices = false;
   std::atomic<int> captures = 0;
   std::atomic<int> refunds = 0;
 };
@@ -161,6 +163,7 @@ TEST_F(LaterResults, FailedWithdrawalHoldsUpNeitherTheEndNorTheRefund) {
     ASSERT_TRUE(records(id, "LateChargeUndone")) << id;
   }
   EXPECT_EQ(garage_.refunds, 3);
+  EXPECT_TRUE(reads("SELECT count(*) FROM quadrille.calls WHERE stage <> 3 OR status = 3", "0")) << "none is listed";
   EXPECT_EQ(stuck_events(), "0");
 }
 
@@ -179,6 +182,28 @@ TEST_F(LaterResults, NoticeOutlastsKeepWhileAChargeIsOpen) {
   garage_.loses_charges = false;
   EXPECT_TRUE(records("slow", "Handed"));
   EXPECT_EQ(parked(), "");
+}
+
+TEST_F(LaterResults, TimerWaitsForANoticeThatADeadInstanceHasClaimed) {
+  garage_.rejects_notices = true;
+  start(garage_);
+  book("1");
+  notify("1", "paid");
+  stop();
+  as_owner(std::string("UPDATE quadrille.waiting SET attempts = 0, due_at = now() + interval '3 s', reason = '") +
+           quadrille::runtime::notice_is_due + "'; UPDATE quadrille.deadlines SET due_at = now()");
+  garage_.rejects_notices = false;
+  start(garage_);
+  EXPECT_TRUE(records("1", "Charged"));
+}
+
+TEST_F(LaterResults, AnImmediateResultWakesAnEarlyNotice) {
+  start(garage_);
+  notify("declined", "paid");
+  stop();
+  as_owner("UPDATE quadrille.waiting SET due_at = now() + interval '1 hour'");
+  start(garage_);
+  book("declined", "LateChargeUndone");
 }
 
 TEST_F(LaterResults, NoticesOfOneKeyRunInTheOrderOfTheirArrival) {

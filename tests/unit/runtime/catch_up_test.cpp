@@ -3,6 +3,7 @@
 
 #include "memory/memory_broker.hpp"
 #include "memory/memory_store.hpp"
+#include "runtime/calls/call_journal.hpp"
 #include "testing/virtual_clock.hpp"
 
 #include <gtest/gtest.h>
@@ -25,12 +26,11 @@ class CatchUpRounds : public ::testing::Test {
     receiver_->ack(receiver_->receive(10, {}));
   }
   bool has_reached(TimePoint due) {
-    const CatchUp::Consumers consumers{.events = {"events"}, .imports = {"imports"}};
-    static_cast<void>(catch_up_.step(consumers, due));  // ends a round that has begun earlier
-    return catch_up_.step(consumers, due).handled >= due;
+    static_cast<void>(catch_up_.step(consumers_, due));  // ends a round that has begun earlier
+    return catch_up_.step(consumers_, due).handled >= due;
   }
-  TimePoint later() {
-    clock_.set(clock_.now() + std::chrono::seconds(1));
+  TimePoint later(int seconds = 1) {
+    clock_.set(clock_.now() + std::chrono::seconds(seconds));
     return clock_.now();
   }
 
@@ -39,6 +39,7 @@ class CatchUpRounds : public ::testing::Test {
   memory::MemoryStore store_{clock_};
   BacklogMark mark_;
   CatchUp catch_up_{broker_, store_, clock_, mark_, "desk"};
+  CatchUp::Consumers consumers_{.events = {"events"}, .imports = {"imports"}};
   std::unique_ptr<Receiver> receiver_;
   int published_ = 0;
 };
@@ -53,6 +54,49 @@ TEST_F(CatchUpRounds, WaitForAnExternalMessageAndThenForItsEvent) {
   EXPECT_FALSE(has_reached(due));
   handle("events");
   EXPECT_TRUE(has_reached(due));
+}
+
+TEST_F(CatchUpRounds, WaitForAFailingImportUnlessItsStreamIsMissing) {
+  consumers_.failing = consumers_.imports = {"imports", "missing"};
+  publish("rates.priced");
+  const auto due = later();
+  EXPECT_FALSE(has_reached(due));
+  handle("imports");
+  EXPECT_TRUE(has_reached(due));
+}
+
+TEST_F(CatchUpRounds, WaitForAStepThatAnotherInstanceHasPostponed) {
+  ASSERT_TRUE(has_reached(later()));
+  const WaitingMessage step{.message_id = "1", .stream = {"order", "1"}, .reason = std::string(catching_up_reason)};
+  auto transaction = store_.begin();
+  transaction->pending().put_waiting("desk", std::span(&step, 1));
+  transaction->commit();
+  transaction.reset();
+  const auto due = later();
+  EXPECT_FALSE(has_reached(due));
+  later(46);
+  EXPECT_TRUE(has_reached(due)) << "a step that hangs does not stop all timers";
+}
+
+TEST_F(CatchUpRounds, WaitWhileDeliveredMessagesAreAcknowledged) {
+  for (int i = 0; i < 2; ++i) publish("evt." + std::to_string(i) + ".order.order.Placed");
+  receiver_->listen({"events"});
+  const auto deliveries = receiver_->receive(10, {});
+  const auto due = later();
+  EXPECT_FALSE(has_reached(due));
+  later(25);
+  receiver_->ack(std::span(deliveries).first(1));
+  EXPECT_FALSE(has_reached(due));
+  later(25);
+  EXPECT_FALSE(has_reached(due));
+}
+
+TEST_F(CatchUpRounds, NameAConsumerThatTheBrokerDoesNotReport) {
+  consumers_.events = {"forbidden"};
+  const auto due = later();
+  EXPECT_FALSE(has_reached(due));
+  later(46);
+  EXPECT_THROW(has_reached(due), Error);
 }
 
 TEST_F(CatchUpRounds, PostponeFirstCallsAfterEveryAbsence) {
