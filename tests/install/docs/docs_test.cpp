@@ -15,6 +15,7 @@
 #include <regex>
 #include <set>
 #include <sstream>
+#include <utility>
 
 namespace quadrille {
 namespace {
@@ -133,14 +134,70 @@ TEST(ApiReference, IsMadeWithoutWarnings) {
   EXPECT_NE(content(folder.path() / "html" / "classquadrille_1_1Step.html").find("semantic lock"), std::string::npos);
 }
 
+/// A program's page, in which one sentence replaces the variables that are named after their flags.
+std::string settings_of(const std::string& program) {
+  const std::regex setting(R"(^(- `--([a-z-]+).*) Environment: (\S+)\.$)");
+  std::istringstream lines(shell(program + " --manual markdown").output);
+  std::string page =
+      "Each setting has an environment variable of its name: `--nats-url` is `QUADRILLE_NATS_URL`. `--config` has none.\n\n";
+  bool has_variable = false;
+  for (std::string line; std::getline(lines, line);) {
+    if (std::smatch found; std::regex_match(line, found, setting)) {
+      std::string variable = "QUADRILLE\\_";
+      for (const unsigned char letter : found.str(2))
+        variable += letter == '-' ? "\\_" : std::string(1, static_cast<char>(std::toupper(letter)));
+      EXPECT_EQ(found.str(3), variable);
+      line = found.str(1);
+    } else {
+      EXPECT_FALSE(has_variable && line.starts_with("- `--")) << "no variable: " << line;
+    }
+    has_variable = has_variable || line.starts_with("- `--print-config`");
+    page += line + "\n";
+  }
+  return page;
+}
+
+/// The tracker's page, which only names the settings that the participant's page describes in the same words.
+std::string without_shared_settings(const std::string& tracker, const std::string& participant) {
+  std::istringstream lines(tracker);
+  std::string page;
+  std::string shared;
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with("- `--") && participant.find(line + "\n") != std::string::npos) {
+      shared += (shared.empty() ? "" : ", ") + line.substr(2, line.find_first_of(" `", 3) - 2) + "`";
+      continue;
+    }
+    if (line.empty() && !shared.empty())
+      page += "- As for a [participant](participant.md): " + std::exchange(shared, "") + ".\n";
+    page += line + "\n";
+  }
+  return page;
+}
+
 TEST(Reference, OfCommandsAndSettingsIsWhatTheProgramsSay) {
   expect_reference("quadrille.md", "Commands", shell("quadrille manual --format markdown").output);
-  expect_reference("participant.md", "Settings of a participant", shell("shop-payment --manual markdown").output);
-  expect_reference("tracker.md", "Settings of the tracker", shell("quadrille-tracker --manual markdown").output);
+  const auto participant = settings_of("shop-payment");
+  expect_reference("participant.md", "Settings of a participant", participant);
+  expect_reference("tracker.md", "Settings of the tracker",
+                   without_shared_settings(settings_of("quadrille-tracker"), participant));
+}
+
+/// Splits the table of metrics by kind, and writes the labels as in a query.
+std::string by_kind(const std::string& reference) {
+  const std::regex row(R"(\| `(\w+)` \| (\w+) \| ([^|]*) \| ([^\n]+)\n)");
+  std::map<std::string, std::string> tables;
+  for (std::sregex_iterator found(reference.begin(), reference.end(), row), end; found != end; ++found) {
+    const auto labels = std::regex_replace(found->str(3), std::regex("[` ]"), "");
+    tables[found->str(2)] +=
+        "| `" + found->str(1) + (labels.empty() ? "" : "{" + labels + "}") + "` | " + found->str(4) + "\n";
+  }
+  auto page = reference.substr(0, reference.find("\n|"));
+  for (const auto& [kind, rows] : tables) page += "\n| Name of the " + kind + " | Meaning |\n|---|---|\n" + rows;
+  return page;
 }
 
 TEST(Reference, OfMetricsIsWhatAServiceDescribes) {
-  expect_reference("metrics.md", "Metrics of a participant", telemetry::Metrics::reference());
+  expect_reference("metrics.md", "Metrics of a participant", by_kind(telemetry::Metrics::reference()));
 }
 
 std::string meaning_of(const std::string& name) {
@@ -182,7 +239,7 @@ std::string table(const fs::path& file, const std::string& begin, const std::str
 TEST(Reference, OfErrorsIsWhatTheSourcesSay) {
   const std::string value = R"((\w+)(?: = [1-9])?, +///< ([^\n]+))";
   const std::string field = R"((\w+) = [1-9];\s+// ([^\n]+))";
-  std::string problems = "| Status | Title |\n|---|---|\n";
+  std::string problems = "| Status | Titles |\n|---|---|\n";
   std::string edge;
   for (const auto* file : {"runtime/commands/edge_service.cpp", "runtime/commands/command_request.cpp",
                            "runtime/commands/command_job.cpp", "runtime/commands/list_request.cpp",
@@ -191,10 +248,14 @@ TEST(Reference, OfErrorsIsWhatTheSourcesSay) {
                            "runtime/commands/cancellation.cpp"})
     edge += content(source / "framework" / file);
   const std::regex problem(R"x(problem\(\s*(\d+), "([^"]+)")x");
-  std::set<std::string> rows;
+  std::map<std::string, std::set<std::string>> titles;  // by status
   for (std::sregex_iterator found(edge.begin(), edge.end(), problem), end; found != end; ++found)
-    rows.insert("| " + found->str(1) + " | " + found->str(2) + (found->str(2).ends_with(' ') ? "`NAME` |\n" : " |\n"));
-  for (const auto& row : rows) problems += row;
+    titles[found->str(1)].insert(found->str(2) + (found->str(2).ends_with(' ') ? "`NAME`" : ""));
+  for (const auto& [status, all] : titles) {
+    std::string cell;
+    for (const auto& title : all) cell += (cell.empty() ? "" : "; ") + title;
+    problems += "| " + status + " | " + cell + " |\n";
+  }
   expect_reference(
       "errors.md", "Errors",
       "## Exit codes\n\n"

@@ -10,8 +10,11 @@
 #include <iostream>
 #include <map>
 #include <memory>
+#include <regex>
+#include <set>
 #include <sstream>
 #include <utility>
+#include <vector>
 
 namespace quadrille::tool {
 namespace {
@@ -27,37 +30,100 @@ std::string without_own_folders(std::string text) {
                                    "/usr/share/quadrille/migrations");
 }
 
-/// The flag that a line of Markdown describes, in backquotes. Empty for any other line.
-std::string flag_in(const std::string& line) {
-  return line.starts_with("- `-") ? line.substr(2, line.find_first_of(" `", line.find("--")) - 2) + "`" : "";
+/// The flag or argument that a line of Markdown describes, in backquotes. Empty for any other line.
+std::string name_in(const std::string& line) {
+  static const std::regex item("^- (`(-., )?[^ ,`]+)");
+  std::smatch found;
+  return std::regex_search(line, found, item) ? found.str(1) + "`" : "";
 }
 
-/// Moves an optional flag's most frequent description to a last section, if several commands share it.
-std::string with_common_options(const std::string& markdown) {
+/// For an option of a NATS login, "nats" or the prefix that it has for a second server. Otherwise empty.
+std::string login_in(const std::string& line) {
+  static const std::regex option(
+      R"(^- `--(?:(nats|contracts|target)-)?(user|password-file|domain|inbox-prefix|credentials|nkey|tls-).* Environment: )");
+  std::smatch found;
+  if (!std::regex_search(line, found, option)) return "";
+  return found[1].matched ? found.str(1) : "nats";
+}
+
+std::string link_to(const std::string& heading) {
+  return "[" + heading.substr(heading.find_first_of(" -") + 1) + "](#" + std::regex_replace(heading, std::regex(" "), "-") + ")";
+}
+
+/// Removes what each command's own page needs, but a page of all commands would repeat.
+std::string without_page_frames(std::string text) {
+  const std::vector<std::pair<const char*, const char*>> edits{
+      {R"(\n```text\n[^\n]* \[OPTIONS\][^\n]*\n```\n)", ""},
+      {R"(\n- `-h, --help`[^\n]*)", ""},
+      {R"(\n### Exit status\n\n0 success, 1 findings, 2 the command failed\.\n)", ""},
+      {R"(### Exit status\n\n)", "Exit status: "},
+      {R"(- `(quadrille-([a-z-]+))`: [^\n]*)", "[$2](#$1)"},
+      {R"(\)\n\[)", "),\n["},
+      {R"(\}`: [a-z, ]+ or [a-z]+\. Default:)", "}`: Default:"},  // the text only repeats the choices
+      {"Not together with", "Excludes"},
+      {R"(\n\n\n+)", "\n\n"}};
+  for (const auto& [pattern, replacement] : edits) text = std::regex_replace(text, std::regex(pattern), replacement);
+  const std::regex exclusions(R"((Excludes [^.]+)\. Excludes )");
+  while (std::regex_search(text, exclusions)) text = std::regex_replace(text, exclusions, "$1, ");
+  return text;
+}
+
+/// An optional flag's most frequent description, if several commands share it. The key is the flag.
+std::map<std::string, std::string> common_options(const std::vector<std::string>& lines) {
   constexpr int several = 3;
-  std::vector<std::string> lines;
-  std::map<std::string, int> uses;  // by line
-  std::istringstream input(markdown + "\n");
-  for (std::string line; std::getline(input, line); lines.push_back(line)) ++uses[line];
-  std::map<std::string, std::string> common;  // by flag
+  std::map<std::string, int> uses;
+  for (const auto& line : lines) ++uses[line];
+  std::map<std::string, std::string> common;
   for (const auto& [line, count] : uses) {
-    const auto flag = flag_in(line);
-    if (flag.empty() || count < several || line.find(" Required.") != std::string::npos) continue;
+    const auto flag = name_in(line);
+    if (!flag.starts_with("`-") || !login_in(line).empty()) continue;
+    if (count < several || line.find(" Required.") != std::string::npos) continue;
     if (!common.contains(flag) || count > uses.at(common.at(flag))) common[flag] = line;
   }
-  std::string page;
-  std::string flags;
+  return common;
+}
+
+/// Joins the pages of all commands. Each option is described once, and other commands link to that place.
+std::string as_one_page(const std::string& markdown) {
+  constexpr std::size_t short_line = 80;  // a link would be no shorter
+  std::vector<std::string> lines;
+  std::istringstream input(without_page_frames(markdown) + "\n");
+  for (std::string line; std::getline(input, line);) lines.push_back(line);
+  const auto common = common_options(lines);
+  std::map<std::string, std::string> described_in;  // the heading, by line
+  std::map<std::string, std::string> references;    // of the current command: the names, by link
+  std::set<std::string> login_options;
+  std::string heading;
+  std::string page =
+      "Every command takes `-h` and `--help`. Unless its section says otherwise, it exits with 0 on success, 1 on "
+      "findings and 2 if it has failed.\n\n";
   for (const auto& line : lines) {
-    if (const auto found = common.find(flag_in(line)); found != common.end() && found->second == line) {
-      flags += (flags.empty() ? "" : ", ") + found->first;
-      continue;
+    if (line.starts_with("##")) heading = line.substr(line.find(' ') + 1);
+    const auto name = name_in(line);
+    const auto refer = [&](const std::string& link, const std::string& text) {
+      auto& names = references[link];
+      if (names.find(text) == std::string::npos) names += (names.empty() ? "" : ", ") + text;
+    };
+    if (const auto login = login_in(line); !login.empty()) {
+      if (login == "nats") login_options.insert(line);
+      refer("[Common options](#common-options)",
+            "[NATS login](#nats-login)" + (login == "nats" ? "" : " as `--" + login + "-*`"));
+    } else if (common.contains(name) && common.at(name) == line) {
+      refer("[Common options](#common-options)", name);
+    } else if (!name.empty() && line.size() > short_line && !described_in.emplace(line, heading).second) {
+      refer("As in " + link_to(described_in.at(line)), name);
+    } else {
+      if (line.empty())
+        for (const auto& [link, names] : std::exchange(references, {})) page += "- " + link + ": " + names + ".\n";
+      page += line + "\n";
     }
-    if (line.empty() && !flags.empty())
-      page += "- [Common options](#common-options): " + std::exchange(flags, "") + ".\n";
-    page += line + "\n";
   }
   page += "## Common options\n\n";
   for (const auto& [flag, line] : common) page += line + "\n";
+  page +=
+      "\n## NATS login\n\nFor the server that holds the contracts, or the target of `republish`, the options are "
+      "called `--contracts-user`, `--target-tls-ca` and so on. They read the same variables.\n\n";
+  for (const auto& line : login_options) page += line + "\n";
   return page;
 }
 
@@ -78,7 +144,7 @@ void run(const CLI::App& app, const ManualOptions& options) {
         options.folder / (runtime::manual_name(*page) + (format == runtime::ManualFormat::roff ? ".1" : ".md"));
     if (!(std::ofstream(file) << text)) throw std::runtime_error("cannot write " + file.string() + " (--folder)");
   }
-  if (options.folder.empty()) std::cout << (format == runtime::ManualFormat::markdown ? with_common_options(all) : all);
+  if (options.folder.empty()) std::cout << (format == runtime::ManualFormat::markdown ? as_one_page(all) : all);
 }
 
 }  // namespace
