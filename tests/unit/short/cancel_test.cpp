@@ -112,7 +112,7 @@ TEST_F(Cancel, ResponseTellsTheResultOnceItIsKnown) {
 TEST_F(Cancel, RacesThePivotInItsOwnAggregate) {
   start(std::make_unique<Desk>(), std::make_unique<pending_pivot::steps::Gate>());
   for (const std::string id : {"id: '1'", "id: '2'"}) send<pending_pivot::BookTicket>(id);
-  send<pending_pivot::Notice>("id: '1'");
+  send<pending_pivot::Notice>("charge_id: 'ch_1'");
   EXPECT_EQ(send<pending_pivot::CancelTicket>("id: '1'"), 410);
   for (int click = 0; click < 2; ++click) EXPECT_EQ(send<pending_pivot::CancelTicket>("id: '2'"), 200);
   world.advance(1h);
