@@ -33,6 +33,10 @@ add_test(NAME ReadmeSaga.SurvivesAKillAndIsDrawnAndReplayed COMMAND ${CMAKE_CURR
 set_tests_properties(ReadmeSaga.SurvivesAKillAndIsDrawnAndReplayed PROPERTIES LABELS readme TIMEOUT 900 COST 100
   ENVIRONMENT "QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS};QUADRILLE_CLUSTER_TEMPLATE=${PROJECT_BINARY_DIR}/cluster-template")
 
+add_test(NAME Dev.RestartsRebuiltAndCrashedParticipants COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/restarts ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+set_tests_properties(Dev.RestartsRebuiltAndCrashedParticipants PROPERTIES LABELS integration TIMEOUT 900
+  ENVIRONMENT "QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS};QUADRILLE_CLUSTER_TEMPLATE=${PROJECT_BINARY_DIR}/cluster-template")
+
 # purchase_variant(NAME DIFF...): builds the example, changed by these diffs, as the program purchase-NAME.
 function(purchase_variant name)
   set(folder ${CMAKE_CURRENT_BINARY_DIR}/${name})

@@ -2,11 +2,11 @@
 #include "cli/commands/commands.hpp"
 #include "contract/topology.hpp"
 #include "local_servers/dev/exports.hpp"
+#include "local_servers/dev/restarter.hpp"
 #include "local_servers/dev/saved_settings.hpp"
 #include "local_servers/dev/shop_opening.hpp"
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/private_file.hpp"
-#include "local_servers/embedded/probe.hpp"
 #include "operations/deploy/external_contracts.hpp"
 #include "scaffold/project.hpp"
 #include "scaffold/words.hpp"
@@ -143,28 +143,6 @@ void print_urls(dev::System& system) {
     std::cout << "PostgreSQL  " << system.service_url(service.participant) << "\n";
 }
 
-/// The log may be gone when everything is over: its end is shown here.
-void tell_end(const std::string& name, const dev::System::End& end) {
-  const auto& [code, log] = end;
-  const std::string how =
-      code > 128 ? "was ended by signal " + std::to_string(code - 128) : "ended with exit code " + std::to_string(code);
-  std::cerr << "\n"
-            << name << " " << how << "; the end of " << log.string() << ":\n"
-            << embedded::tail(log) << std::flush;
-}
-
-/// Children inherit the signal mask: they have to be started before the signals are blocked, or unblock them
-/// themselves, which quadrille::run does and servers of others do not.
-void wait_for_stop(const sigset_t& signals, dev::System& system) {
-  std::cout << "\nCtrl-C stops everything.\n" << std::flush;
-  std::set<std::string> told;
-  constexpr timespec between{.tv_sec = 0, .tv_nsec = 500'000'000};
-  while (sigtimedwait(&signals, nullptr, &between) < 0)
-    for (const auto& [name, end] : system.ended())
-      if (told.insert(name).second) tell_end(name, end);
-  std::cout << "\nstopping\n" << std::flush;
-}
-
 /// Other participants create their consumers and register their contracts themselves.
 void deploy_external(const DevOptions& options, const dev::System& system) try {
   const checker::Contracts contracts(std::vector{options.project / "contracts"}, {});
@@ -183,6 +161,48 @@ void deploy_external(const DevOptions& options, const dev::System& system) try {
   deploy::register_external(nats, contracts);
 } catch (const std::exception& error) {  // contracts in the middle of an edit must not stop the built programs
   std::cerr << "warning: the external participants are not deployed: " << error.what() << "\n";
+}
+
+/// Updates what depends on the programs and contracts, after a rebuild.
+void refresh_project(const DevOptions& options, dev::System& system, std::set<std::string>& told) try {
+  const auto folder = std::filesystem::absolute(options.folder);
+  if (!options.no_tracker) embedded::write_private(folder / "services.json", dev::services_json(system));
+  deploy_external(options, system);
+  const auto project = scaffold::Project::find(options.project);
+  for (const auto& name : project.participants())
+    if (!project.program(name).empty() &&
+        std::ranges::count(system.services(), name, &dev::ServiceSpec::participant) == 0 && told.insert(name).second)
+      std::cerr << name << ": this participant is new; restart `quadrille dev run` to start it\n";
+} catch (const std::exception& error) {  // the next build may have begun
+  std::cerr << "warning: the console's forms may be outdated until the next build: " << error.what() << "\n";
+}
+
+/// By the name that System::ended() gives their process.
+using Restarters = std::map<std::string, dev::Restarter>;
+
+Restarters restarters_of(const DevOptions& options, dev::System& system) {
+  Restarters restarters;
+  for (const auto& service : system.services())
+    if (!service.owns_schema)
+      restarters.try_emplace(system.log(service.participant).stem(), system, service, options.migrations, std::cerr);
+  return restarters;
+}
+
+/// Children inherit the signal mask: they have to be started before the signals are blocked, or unblock them
+/// themselves, which quadrille::run does and servers of others do not.
+void wait_for_stop(const sigset_t& signals, const DevOptions& options, dev::System& system, Restarters& restarters) {
+  if (!restarters.empty()) std::cout << "\nA participant restarts when its program is rebuilt or crashes.";
+  std::cout << "\nCtrl-C stops everything.\n" << std::flush;
+  std::set<std::string> told;
+  constexpr timespec between{.tv_sec = 0, .tv_nsec = 250'000'000};
+  while (sigtimedwait(&signals, nullptr, &between) < 0) {
+    bool has_new_build = false;
+    for (auto& [name, restarter] : restarters) has_new_build |= restarter.poll();
+    if (has_new_build) refresh_project(options, system, told);
+    for (const auto& [name, end] : system.ended())
+      if (!restarters.contains(name) && told.insert(name).second) dev::report_end(std::cerr, name, end);
+  }
+  std::cout << "\nstopping\n" << std::flush;
 }
 
 void run(const DevOptions& options, bool start_services) {
@@ -214,6 +234,7 @@ void run(const DevOptions& options, bool start_services) {
                       .providers = providers});
   if (shop && !options.no_stock)
     (options.orchestrated ? shop::open_orchestrated_shop : shop::open_shop)(system, shop::usual_opening());
+  auto restarters = start_services && !options.project.empty() ? restarters_of(options, system) : Restarters();
   if (start_services) {
     system.start_all();
     system.await_all_ready();
@@ -239,10 +260,10 @@ void run(const DevOptions& options, bool start_services) {
               << "    -d '{\"customer_id\": \"ada\", \"item\": \"clock\", \"quantity\": 1, \"amount_cents\": 2500}'\n";
   print_exports(system, start_services, folder / "env");
   std::cout << "\nLogs and data in " << folder.string() << (temporary ? " (removed at the end)" : "") << "\n";
-  wait_for_stop(signals, system);
+  wait_for_stop(signals, options, system, restarters);
   const auto dead = system.ended();
   for (const auto& [name, code] : system.stop_services())
-    if (code != 0 && !dead.contains(name)) tell_end(name, {code, folder / (name + ".log")});
+    if (code != 0 && !dead.contains(name)) dev::report_end(std::cerr, name, {code, folder / (name + ".log")});
 }
 
 void add_options(CLI::App& command, DevOptions& options) {
@@ -291,6 +312,8 @@ void add_dev(CLI::App& app, int&) {
   add_options(*command, *options);
   auto* run_command = command->add_subcommand("run",
                                               "Also start the services and their local providers.\n\n"
+                                              "With --project, a participant restarts when its program is rebuilt or crashes.\n"
+                                              "The servers and their data stay.\n\n"
                                               "  quadrille dev run --project . --set order.timeout=Expire=3s");
   add_options(*run_command, *options);
   run_command->add_option("--set", options->settings,

@@ -3,12 +3,12 @@
 #include "core/uuid.hpp"
 #include "local_servers/dev/exports.hpp"
 #include "local_servers/dev/provision.hpp"
+#include "local_servers/dev/readiness.hpp"
 #include "local_servers/embedded/private_file.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "migrate/log_tailing.hpp"
 #include "migrate/migrate.hpp"
 
-#include <httplib.h>
 #include <pqxx/pqxx>
 
 #include <csignal>
@@ -128,12 +128,13 @@ void System::start(const std::string& participant, int instance) {
   environment["QUADRILLE_HTTP"] = http(participant, instance);
   // PostgreSQL may have been killed, and recovers for as long as it takes.
   environment.emplace("QUADRILLE_START_TIMEOUT", "120s");
-  processes_.erase(name);
+  // The old process stays known if the new one cannot start.
+  if (const auto old = processes_.find(name); old != processes_.end()) old->second.stop();
   auto arguments = service.flags;
   arguments.insert(arguments.begin(), service.program.string());
-  processes_.emplace(name,
-                     embedded::ChildProcess(
-                         {.arguments = arguments, .environment = environment, .output = log(participant, instance)}));
+  processes_.insert_or_assign(
+      name,
+      embedded::ChildProcess({.arguments = arguments, .environment = environment, .output = log(participant, instance)}));
 }
 
 void System::start_all() {
@@ -141,16 +142,9 @@ void System::start_all() {
 }
 
 void System::await_ready(const std::string& participant, int instance) {
-  httplib::Client client("http://" + http(participant, instance));
-  client.set_connection_timeout(1);
-  client.set_read_timeout(2);
   constexpr std::chrono::seconds patience{60};
   auto& service = process(participant, instance);
-  const auto ready = [&] {
-    const auto answer = client.Get("/ready");
-    // A participant with commands is ready even while it reconnects to NATS.
-    return answer && answer->status == 200 && answer->body.find("NATS is unreachable") == std::string::npos;
-  };
+  const auto ready = [&] { return is_ready(http(participant, instance)); };
   if (!embedded::await([&] { return !service.running() || ready(); }, patience) || !service.running())
     throw std::runtime_error("service " + id(participant, instance) + " is not ready:\n" +
                              embedded::tail(log(participant, instance)));
