@@ -120,4 +120,7 @@ set(CPACK_DEBIAN_DEV_PACKAGE_NAME libquadrille-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
 set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS
   "quadrille (= ${PROJECT_VERSION}), protobuf-compiler, libprotobuf-dev, libnats-dev, libpq-dev, libpqxx-dev, libcpp-httplib-dev, libcurl4-openssl-dev | libcurl-dev, zlib1g-dev, libbrotli-dev, libspdlog-dev, prometheus-cpp-dev, libcli11-dev, nlohmann-json3-dev, libssl-dev, uuid-dev, libjemalloc-dev, pkg-config")
+# The build files and the tests of `quadrille new project` need these.
+string(APPEND CPACK_DEBIAN_DEV_PACKAGE_DEPENDS ", g++, cmake (>= 3.25), ninja-build, libgtest-dev, libgmock-dev")
+set(CPACK_DEBIAN_DEV_PACKAGE_RECOMMENDS "clang-19, mold | lld, curl")
 include(CPack)
