@@ -257,6 +257,18 @@ std::string name_conflict(const google::protobuf::FileDescriptor& file) {
   return {};
 }
 
+/// quadrille_steps() defines the file's macro as `extern`, except in the one source file that compiles these classes.
+void write_instances(google::protobuf::io::Printer& out, const google::protobuf::FileDescriptor& file,
+                     const std::vector<std::string>& classes) {
+  if (classes.empty()) return;
+  auto stem = std::string(file.name()).substr(0, file.name().rfind(".proto"));
+  std::ranges::replace_if(stem, [](unsigned char letter) { return std::isalnum(letter) == 0; }, '_');
+  out.Print("#ifdef QUADRILLE_EXTERN_$stem$\n", "stem", stem);
+  for (const auto& name : classes)
+    out.Print("QUADRILLE_EXTERN_$stem$ template struct $name$With<$name$::State>;\n", "stem", stem, "name", name);
+  out.Print("#endif\n");
+}
+
 }  // namespace
 
 std::string plain_class_name(const google::protobuf::ServiceDescriptor& service) {
@@ -280,6 +292,7 @@ void write_steps_header(google::protobuf::io::Printer& out, const google::protob
       "namespace $scope$ {\n\n",
       "scope", scope);
   const auto unsound = checker::unsound_designs(model);
+  std::vector<std::string> instances;
   for (int i = 0; i < file.service_count(); ++i)
     for (const auto& participant : model.participants) {
       const auto& service = *file.service(i);
@@ -290,7 +303,11 @@ void write_steps_header(google::protobuf::io::Printer& out, const google::protob
                            data_checks(service, *participant.orchestration, plain_class_name(service)));
       else
         ClassWriter(out, service, source, model, participant).write(unsound);
+      // The class of an unsound design does not compile, which must not stop a program that does not use it.
+      if (!participant.orchestration && !participant.external && unsound.empty())
+        instances.push_back(plain_class_name(service));
     }
+  write_instances(out, file, instances);
   out.Print("}  // namespace $scope$\n#pragma GCC diagnostic pop\n", "scope", scope);
 }
 

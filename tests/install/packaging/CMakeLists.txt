@@ -11,7 +11,9 @@ foreach(guide check-and-graph contracts embedding orchestration steps testing ti
   add_test(NAME Guide.${guide} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/quickstart ${PROJECT_BINARY_DIR} guides/${guide}.md)
   list(APPEND guides Guide.${guide})
 endforeach()
+add_test(NAME NewProject.CompilesOnlyWhatAnEditNeeds COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/edit_loop ${PROJECT_BINARY_DIR})
 set_tests_properties(QuickStart.RunsChangesRepairsAndExtendsTheExample DebuggingGuide.FindsPinsAndFixesAPlantedBug ${guides}
+  NewProject.CompilesOnlyWhatAnEditNeeds
   PROPERTIES LABELS integration TIMEOUT 1800 COST 200 PROCESSORS 3
   ENVIRONMENT "${project_toolchain};QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS};QUADRILLE_CLUSTER_TEMPLATE=${PROJECT_BINARY_DIR}/cluster-template")
 

@@ -148,8 +148,8 @@ TEST_F(Installed, IsEnoughToFollowTheTutorial) {
   // Whoever builds without CMake.
   const auto linked = shell(
       "$CXX -E -Ibuild/contracts/generated $(pkg-config --cflags quadrille) services/main.cpp > /dev/null && "
-      "$CXX $LDFLAGS build/services/CMakeFiles/cinema.dir/main.cpp.o build/contracts/libcinema_contracts.a "
-      "$(pkg-config --libs quadrille) -o by-hand && ./by-hand --participant desk --help");
+      "$CXX $LDFLAGS build/services/CMakeFiles/cinema.dir/main.cpp.o build/services/CMakeFiles/cinema_steps.dir/*.cpp.o "
+      "build/contracts/libcinema_contracts.a $(pkg-config --libs quadrille) -o by-hand && ./by-hand --participant desk --help");
   EXPECT_EQ(linked.exit_code, 0) << linked.output;
   EXPECT_THAT(linked.output, HasSubstr("--nats-url"));
 }

@@ -37,15 +37,8 @@ add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=800000>)
 
 add_link_options(LINKER:--as-needed)  # the default of Debian's g++, but not of Clang
-include(CheckLinkerFlag)
-foreach(linker mold lld)
-  check_linker_flag(CXX -fuse-ld=${linker} QUADRILLE_LINKS_WITH_${linker})  # an old mold cannot read a new g++'s libraries
-  if(QUADRILLE_LINKS_WITH_${linker})
-    set(quadrille_linker_flag -fuse-ld=${linker})
-    add_link_options(${quadrille_linker_flag})
-    break()
-  endif()
-endforeach()
+include(QuadrilleLinker)
+quadrille_use_fast_linker()
 
 set(QUADRILLE_SANITIZE "" CACHE STRING "Sanitizers for everything, as -fsanitize= takes them")
 # How many times longer than alone on a machine of ours tests may wait, and take: it only says when to give up.

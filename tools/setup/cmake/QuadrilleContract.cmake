@@ -3,6 +3,8 @@
 # other, and C++ includes what is made of them, by their names below IMPORT_DIR, by default the current source folder.
 include_guard(GLOBAL)
 include(${CMAKE_CURRENT_LIST_DIR}/QuadrilleDependencies.cmake)
+include(${CMAKE_CURRENT_LIST_DIR}/QuadrilleLinker.cmake)
+include(${CMAKE_CURRENT_LIST_DIR}/QuadrilleSteps.cmake)
 cmake_policy(SET CMP0116 NEW)  # what protoc says of imports is understood, whatever the policies of who includes this
 
 # The release in a Protobuf version: 21 for 3.21.12, and 25 for both 4.25.1 (the library) and 25.1 (protoc).
@@ -145,12 +147,11 @@ function(quadrille_contract target)
               --quadrille_out=${CMAKE_CURRENT_BINARY_DIR}/generated
       DEPENDS quadrille::protoc-gen-quadrille)
     target_sources(${target} PRIVATE ${header})
+    list(GET header 0 first)
+    file(RELATIVE_PATH name ${CMAKE_CURRENT_BINARY_DIR}/generated ${first})
+    string(REGEX REPLACE "\\.[a-z]+\\.hpp$" "" stem ${name})
+    set_property(TARGET ${target} APPEND PROPERTY QUADRILLE_STEP_FILES ${stem})
   endforeach()
-endfunction()
-
-# quadrille_precompile_headers(TARGET [<header>...]): precompiles what every file with steps includes, and these headers.
-function(quadrille_precompile_headers target)
-  target_precompile_headers(${target} PRIVATE <quadrille/v1/options.pb.h> <quadrille/detail/step_table.hpp> ${ARGN})
 endfunction()
 
 # quadrille_local_providers(FOLDER): builds each FOLDER/NAME.cpp as the program local-NAME, with cpp-httplib,

@@ -42,6 +42,7 @@ configure_package_config_file(${PROJECT_SOURCE_DIR}/tools/setup/cmake/quadrille-
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/quadrille-config-version.cmake COMPATIBILITY AnyNewerVersion)
 install(FILES ${PROJECT_BINARY_DIR}/quadrille-config.cmake ${PROJECT_BINARY_DIR}/quadrille-config-version.cmake
               ${PROJECT_SOURCE_DIR}/tools/setup/cmake/QuadrilleContract.cmake ${PROJECT_SOURCE_DIR}/tools/setup/cmake/QuadrilleDependencies.cmake
+              ${PROJECT_SOURCE_DIR}/tools/setup/cmake/QuadrilleLinker.cmake ${PROJECT_SOURCE_DIR}/tools/setup/cmake/QuadrilleSteps.cmake
   DESTINATION ${quadrille_cmake} COMPONENT dev)
 
 # For those who build without CMake: every archive, in the order of who needs whom.

@@ -1,4 +1,13 @@
 cmake_minimum_required(VERSION 3.25)
+
+# Clang compiles an edited step about twice as fast as g++. CXX or CMAKE_CXX_COMPILER selects another compiler.
+if(NOT CMAKE_CXX_COMPILER AND NOT CMAKE_TOOLCHAIN_FILE AND "$ENV{CXX}$ENV{CMAKE_TOOLCHAIN_FILE}" STREQUAL "")
+  find_program(CLANG clang++-19)
+  if(CLANG)
+    set(CMAKE_CXX_COMPILER ${CLANG})
+  endif()
+endif()
+
 project(@project@ LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -10,6 +19,7 @@ if(BUILD_TESTING)
   find_package(GTest REQUIRED)
   enable_testing()
   include(GoogleTest)
+  set(CMAKE_GTEST_DISCOVER_TESTS_DISCOVERY_MODE PRE_TEST)  # instead of after each link
 endif()
 
 add_subdirectory(contracts)

@@ -1,3 +1,5 @@
+quadrille_use_fast_linker()
+
 # A folder is a participant: a library of its steps, its program, and its tests.
 file(GLOB mains CONFIGURE_DEPENDS */main.cpp)
 foreach(main ${mains})
