@@ -47,8 +47,12 @@ void link(const Model& model, Participant& participant, Step& step, Step& first)
   for (const auto& name : step.emits())
     if (const auto& event = model.events.at(name); name == step.late || first.leaves_open(event))
       add_new(step.open_events, event.short_name);
-  for (const auto& other : participant.steps)
-    if (&other != &step && other.is_rival_of(first)) add_new(step.settles, other.name);
+  for (auto& other : participant.steps) {
+    if (&other == &step || !other.is_rival_of(first)) continue;
+    add_new(step.settles, other.name);
+    // The only call of a rival without code is the withdrawal, which goes to the same provider.
+    if (other.passes_on && !other.resend_within) other.resend_within = first.resend_within;
+  }
   // Undoing a late success makes the compensation's calls, and their provider forgets keys just as soon.
   const auto* compensation = participant.find_step(step.compensated_by);
   if (const auto undo = std::ranges::find(participant.steps, step.undone_by, &Step::name);

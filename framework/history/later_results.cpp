@@ -26,7 +26,7 @@ std::vector<const Fact*> Rules::open_waits(const contract::Step& step, const Sco
                                            std::span<const Fact> facts) const {
   std::vector<const Fact*> open;
   for (const auto& finisher : participant_.steps) {
-    if (finisher.finishes.empty() || finisher.finishes == step.name) continue;
+    if (finisher.finishes.empty() || finisher.finishes == step.name || &finisher == &step) continue;
     const auto& plan = plans_.at(&finisher);
     if (plan.compensation != &step && !step.is_rival_of(finisher)) continue;
     const auto& first = *participant_.find_step(finisher.finishes);

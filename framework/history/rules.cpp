@@ -174,9 +174,8 @@ void Rules::mark(const contract::Step& step, Scope& scope, std::span<const Fact>
 }
 
 Ruling Rules::judge(const contract::Step& step, const Scope& scope, std::span<const Fact> facts) const {
-  if (!step.finishes.empty()) return judge_finish(step, scope, facts);
-  auto ruling = judge_race(step, scope, facts);
-  if (ruling.forbids == Rule::none) ruling.to_withdraw = open_waits(step, scope, facts);
+  auto ruling = step.finishes.empty() ? judge_race(step, scope, facts) : judge_finish(step, scope, facts);
+  if (ruling.forbids == Rule::none && !ruling.is_late) ruling.to_withdraw = open_waits(step, scope, facts);
   return ruling;
 }
 

@@ -260,7 +260,9 @@ std::optional<std::string> StepCalls::send(std::size_t index, CallStatus before,
 void StepCalls::without_obligation(const std::function<void()>& function) {
   const auto earlier_errors = errors_;
   const auto earlier_answers = unreversed_;
+  const auto earlier_lost = run_.journal.lost;
   const auto forget = [&] {
+    run_.journal.lost = earlier_lost;
     for (const auto& [index, error] : errors_)
       if (!earlier_errors.contains(index) && !records_[index].has_answer())
         apply(records_[index], CallEvent::only_read);

@@ -1,6 +1,8 @@
 #include "runtime/commands/notice_worker.hpp"
 
+#include "contract/key_field.hpp"
 #include "core/envelope.hpp"
+#include "core/key.hpp"
 #include "core/needs_other_version.hpp"
 #include "ports/reason.hpp"
 #include "runtime/calls/call_journal.hpp"
@@ -97,8 +99,10 @@ void NoticeWorker::note_recorded(std::span<const Outbox::Entry> entries) {
     for (auto [awaited, end] = awaiting_.equal_range(event.type); awaited != end; ++awaited) {
       const auto& step = *awaited->second;
       const auto message = context_.part.parse(event.type, event.payload);
-      if (!step.correlation.empty() && message->GetDescriptor()->FindFieldByName(step.correlation) == nullptr) continue;
+      const auto* field = message->GetDescriptor()->FindFieldByName(step.correlation);
+      if (!step.correlation.empty() && (field == nullptr || !contract::can_be_key(*field))) continue;
       const auto value = step.correlation.empty() ? event.stream.key : string_field(*message, step.correlation);
+      if (!is_key(value)) continue;  // no notice can find it
       const std::scoped_lock lock(mutex_);
       if (opened_.size() < max_remembered) opened_[notice_stream(step.declared->name, value)] = 0;
       task_.wake(std::chrono::milliseconds(20));

@@ -127,7 +127,7 @@ void CatchUp::follow(Round& round, std::span<const ConsumerProgress> consumers, 
     if (has_reached(consumer, goal.end)) round.goals.erase(found);
   }
   if (has_moved) round.moved_at = clock_.steady();
-  if (clock_.steady() >= round.reported_at + catch_up_patience)
+  if (!round.goals.empty() && clock_.steady() >= round.reported_at + catch_up_patience)
     throw Error(Disposition::retry, "timers wait, because the broker does not report the consumer " +
                                         round.goals.begin()->first +
                                         "; check that it exists, and that this participant may read its CONSUMER.INFO");

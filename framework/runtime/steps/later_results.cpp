@@ -27,6 +27,18 @@ bool are_consistent(const Part& part, const google::protobuf::Message& one, cons
       *part.parse(type, other.SerializeAsString() + one.SerializeAsString()));
 }
 
+/// `outcome` is an event, or a message that holds events.
+bool ends_wait(const Part& part, const google::protobuf::Message& outcome, const contract::Step& finisher) {
+  const std::string type(outcome.GetTypeName());
+  if (part.model().find_event(type) != nullptr) return part.rules().decides(type, finisher);
+  std::vector<const google::protobuf::FieldDescriptor*> fields;
+  outcome.GetReflection()->ListFields(outcome, &fields);
+  return std::ranges::any_of(fields, [&](const auto* field) {
+    const auto* event = field->message_type();
+    return event != nullptr && part.rules().decides(std::string(event->full_name()), finisher);
+  });
+}
+
 }  // namespace
 
 std::string StepRunner::objection_to(const Message& outcome) const {
@@ -62,9 +74,8 @@ void StepRunner::withdraw_pending(const detail::StepCode& code, const Message* o
   for (const auto* pending : admission_.ruling().to_withdraw)
     for (const auto& finisher : run_.part.declared().steps) {
       if (!code.withdraw || finisher.finishes.empty() || finisher.continues.front() != pending->type->name) continue;
-      if (outcome != nullptr &&
-          !run_.part.rules().decides(std::string(detail::unwrapped(*outcome).GetTypeName()), finisher))
-        continue;
+      const bool undoes = finisher.compensated_by == run_.step.name;
+      if (outcome == nullptr ? !undoes : undoes || !ends_wait(run_.part, *outcome, finisher)) continue;
       const auto event = run_.part.parse(pending->type->name, pending->payload);
       try {
         // A success that still arrives is undone, so neither the saga nor an operator has to try again.

@@ -38,7 +38,7 @@ bool lets_clients_cancel(const google::protobuf::FileDescriptor& contract) {
 MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigger, Step& step,
                            const detail::StepCode& code) {
   auto outcome = run_code(entry, trigger, step, code);
-  if (run_.step.kind != v1::COMPENSATION && !has_nothing_new_) withdraw_pending(code, outcome.get());
+  if (!has_nothing_new_) withdraw_pending(code, outcome.get());
   if (only_compares_)
     objection_ = objection_to(*outcome);
   else if (!admission_.ruling().is_late)
@@ -78,7 +78,7 @@ MessagePtr StepRunner::run_code(const detail::StepEntry& entry, const Message& t
     auto refusal = repeated_refusal(declared, admission_.ruling(), entry);
     return refusal ? std::move(refusal) : skip();
   }
-  if (declared.kind == v1::COMPENSATION) withdraw_pending(code);
+  withdraw_pending(code);
   if (!code.call) return admission_.is_out_of_turn() ? skip() : pass_on(entry, trigger);
   if (declared.kind == v1::COMPENSATION && verdict == StepAdmission::Verdict::nothing_to_undo) {
     admission_.check_nothing_remains();

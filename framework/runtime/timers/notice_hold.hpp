@@ -27,6 +27,9 @@ class NoticeHold {
     std::erase_if(due, [&](const WaitingMessage& row) { return heads[row.stream] < row.version; });
     if (due.empty()) return;
     const auto now = context.clock.steady();
+    // The patience counts only while timers are being held, and not through an outage of the database.
+    if (constexpr std::chrono::seconds longest_gap{5}; std::exchange(found_at_, now) + longest_gap < now)
+      oldest_.clear();
     if (std::exchange(oldest_, due.front().message_id) != due.front().message_id) oldest_since_ = now;
     if (now >= oldest_since_ + catch_up_patience) return;
     std::erase_if(timers, [&](const Deadline& timer) { return timer.due_at >= due.front().first_failed_at; });
@@ -35,6 +38,7 @@ class NoticeHold {
  private:
   std::string oldest_;  ///< its message id
   Instant oldest_since_{};
+  Instant found_at_{};
 };
 
 }  // namespace quadrille::runtime
