@@ -216,6 +216,13 @@ TEST(PendingContracts, AreSound) {
             "");
 }
 
+TEST(PendingContracts, ACompensationClosesTheWaitOfACallbackWithoutBecomingItsRival) {
+  EXPECT_EQ(findings_of("callback"), "");
+  // The cancellation stops only a command without an effect by itself.
+  EXPECT_THAT(findings_of("callback", "kind: QUERY,", R"(compensated_by: "Release",)"),
+              HasSubstr(R"(add stops: "Hear" to Release)"));
+}
+
 TEST(PendingContracts, ALateRefundHasTheResendWindowOfTheCompensation) {
   const quadrille::embedded::TemporaryFolder folder;
   auto text = quadrille::content(quadrille::root() / "tests/unit/short/pending.proto");

@@ -30,8 +30,10 @@ std::vector<Graph::Node> way_past_the_wait(const SagaFlow& saga, Graph::Node com
   const auto& graph = saga.graph();
   const auto& waiting = graph.step(command);
   const auto closes = [&](Graph::Node node) {
-    if (graph.is_step(node)) return node == command || graph.step(node).is_rival_of(waiting);
-    return graph.event(node).is_end() && graph.event(node).context == waiting.participant;
+    if (!graph.is_step(node)) return graph.event(node).is_end() && graph.event(node).context == waiting.participant;
+    const auto& step = graph.step(node);
+    return node == command || step.is_rival_of(waiting) ||
+           (step.service == waiting.service && std::ranges::count(step.stops, waiting.name) > 0);
   };
   for (const auto split : saga.saga().nodes) {
     if (!saga.reaches(split, command) || !saga.reaches(split, target)) continue;
@@ -74,11 +76,15 @@ void command_that_comes_too_late(const Context& context, const SagaFlow& saga, G
     const auto& waiting = graph.step(command);
     const auto closer = std::ranges::find_if(
         way, [&](Graph::Node node) { return graph.is_step(node) && graph.step(node).service == waiting.service; });
+    // As a rival, a compensation would lose to the command even when it has to run after it.
+    const bool follows = closer != way.end() && graph.step(*closer).kind == v1::COMPENSATION &&
+                         !graph.step(*closer).is_commanded && saga.reaches(command, *closer);
+    const std::string option = follows ? "stops" : "settles";
     context.add("QDR167", Severity::warning, {command, target},
                 "command " + graph.label(command) + " is still accepted after " +
                     (graph.is_step(target) ? "pivot " : "the end ") + graph.label(target) + ", and " +
                     graph.label(effect) + " then has its effect",
-                closer != way.end() ? "add settles: \"" + waiting.name + "\" to " + graph.step(*closer).name
+                closer != way.end() ? "add " + option + ": \"" + waiting.name + "\" to " + graph.step(*closer).name
                                     : "let " + waiting.participant + " take part in the decision with a step that " +
                                           "names " + waiting.name + " in its settles",
                 stations(graph, way), saga.saga().name);
