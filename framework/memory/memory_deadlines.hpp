@@ -21,11 +21,12 @@ class MemoryDeadlines final : public Deadlines {
     row->second.attempts = deadline.attempts;
     return true;
   }
-  [[nodiscard]] std::vector<Deadline> take_due(TimePoint now, std::size_t limit,
-                                               std::span<const std::string> steps) override {
+  [[nodiscard]] std::vector<Deadline> take_due(TimePoint now, std::size_t limit, std::span<const std::string> steps,
+                                               TimePoint from) override {
     std::vector<Deadline> due;
     for (const auto& [id, deadline] : *tables_.deadlines)
-      if (deadline.due_at <= now && (steps.empty() || std::ranges::find(steps, deadline.step) != steps.end()))
+      if (deadline.due_at <= now &&
+          (steps.empty() || (deadline.due_at >= from && std::ranges::find(steps, deadline.step) != steps.end())))
         due.push_back(deadline);
     std::ranges::stable_sort(due, {}, &Deadline::due_at);
     if (due.size() > limit) due.resize(limit);

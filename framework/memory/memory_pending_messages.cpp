@@ -106,6 +106,28 @@ std::vector<WaitingMessage> MemoryPendingMessages::following(std::string_view co
   return found;
 }
 
+std::vector<WaitingMessage> MemoryPendingMessages::untried(std::string_view consumer,
+                                                           std::span<const std::string> saga_ids,
+                                                           std::span<const std::string> keys,
+                                                           std::span<const std::string> reacts) {
+  auto all = look(consumer, {}, SIZE_MAX);
+  std::ranges::stable_sort(all, {}, &WaitingMessage::version);
+  std::vector<WaitingMessage> found;
+  std::set<StreamName> blocked;
+  std::set<std::pair<std::string, StreamName>> seen;
+  for (auto& message : all) {
+    if (wait_name::is_one(message.item) || (message.item.empty() && is_hidden(message, reacts))) continue;
+    const auto saga = message.message.headers["ce-sagaid"];
+    if (message.attempts > 0 || message.stuck)
+      blocked.insert(message.stream);
+    else if ((message.left_type.empty() ? !blocked.contains(message.stream) : !message.item.empty()) &&
+             (std::ranges::count(saga_ids, saga) > 0 || std::ranges::count(keys, message.stream.key) > 0) &&
+             seen.emplace(saga, message.stream).second)
+      found.push_back(std::move(message));
+  }
+  return found;
+}
+
 void MemoryPendingMessages::remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) {
   for (const auto& id : message_ids) tables_.waiting.change().erase({std::string(consumer), id});
 }

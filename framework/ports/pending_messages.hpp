@@ -73,6 +73,12 @@ class PendingMessages {
   [[nodiscard]] virtual std::vector<WaitingMessage> following(std::string_view consumer,
                                                               const std::map<StreamName, std::uint64_t>& versions,
                                                               std::size_t limit) = 0;
+  /// The messages of these sagas or stream keys that have not run, and are not behind one that has failed: the oldest
+  /// of each saga in each stream. Their payloads may be left out. `reacts`: as above.
+  [[nodiscard]] virtual std::vector<WaitingMessage> untried(std::string_view consumer,
+                                                            std::span<const std::string> saga_ids,
+                                                            std::span<const std::string> keys,
+                                                            std::span<const std::string> reacts) = 0;
   virtual void remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) = 0;
   /// Which messages of the waiting room: those that meet everything that is set.
   struct Filter {

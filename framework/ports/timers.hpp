@@ -33,8 +33,10 @@ class Deadlines {
   /// Moves due_at and attempts of one that is still armed with fewer attempts. False, and nothing done, when it is not.
   virtual bool put_off(const Deadline& deadline) = 0;
   /// What is due of these steps, or of all where none is named, oldest first; locked; skips what others hold.
+  /// With `steps`, the timers that fell due before `from` are left out.
   [[nodiscard]] virtual std::vector<Deadline> take_due(TimePoint now, std::size_t limit,
-                                                       std::span<const std::string> steps = {}) = 0;
+                                                       std::span<const std::string> steps = {},
+                                                       TimePoint from = {}) = 0;
   /// Those that are still armed, locked until the transaction ends.
   [[nodiscard]] virtual std::vector<Deadline> find(std::span<const std::string> ids) = 0;
   virtual void remove(std::string_view id) = 0;

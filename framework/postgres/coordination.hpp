@@ -14,8 +14,8 @@ class PostgresDeadlines final : public Deadlines {
   [[nodiscard]] TimePoint earliest_written() const { return earliest_written_; }
   void arm(std::span<const Deadline> deadlines) override;
   bool put_off(const Deadline& deadline) override;
-  [[nodiscard]] std::vector<Deadline> take_due(TimePoint now, std::size_t limit,
-                                               std::span<const std::string> steps) override;
+  [[nodiscard]] std::vector<Deadline> take_due(TimePoint now, std::size_t limit, std::span<const std::string> steps,
+                                               TimePoint from) override;
   [[nodiscard]] std::vector<Deadline> find(std::span<const std::string> ids) override;
   void remove(std::string_view id) override;
   void change(std::span<const TimerChange> changes) override;

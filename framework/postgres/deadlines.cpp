@@ -35,7 +35,7 @@ constexpr Statement take_deadlines_of{
     "take due deadlines of some steps",
     "SELECT d.* FROM unnest($3::text[]) AS s (name) CROSS JOIN LATERAL (SELECT " DEADLINE_COLUMNS
     "FROM quadrille.deadlines WHERE step = s.name AND due_at <= to_timestamp($1::bigint / 1000000.0) "
-    "AND due_at >= CASE WHEN $4::bigint > 0 THEN to_timestamp($4::bigint / 1000000.0 - 0.001) ELSE '-infinity' END "
+    "AND due_at >= CASE WHEN $4::bigint > 0 THEN to_timestamp($4::bigint / 1000000.0) ELSE '-infinity' END "
     "ORDER BY quadrille.deadlines.due_at LIMIT $2::bigint FOR UPDATE SKIP LOCKED) AS d (id, step, key, saga_id, "
     "causation_id, hops, traceparent, due, attempts) ORDER BY d.due LIMIT $2::bigint"};
 
@@ -110,10 +110,12 @@ bool PostgresDeadlines::put_off(const Deadline& deadline) {
 }
 
 std::vector<Deadline> PostgresDeadlines::take_due(TimePoint now, std::size_t limit,
-                                                  std::span<const std::string> steps) {
+                                                  std::span<const std::string> steps, TimePoint from) {
   if (steps.empty()) return to_deadlines(session_.run(take_deadlines, {micros(now), std::to_string(limit)}));
-  return to_deadlines(session_.run(take_deadlines_of, {micros(now), std::to_string(limit), array_of(steps),
-                                                       micros(std::min({now, next_due_, earliest_written_}))}));
+  constexpr std::chrono::milliseconds rounding{1};
+  const auto first = std::max(from + rounding, std::min({now, next_due_, earliest_written_})) - rounding;
+  return to_deadlines(
+      session_.run(take_deadlines_of, {micros(now), std::to_string(limit), array_of(steps), micros(first)}));
 }
 
 std::vector<Deadline> PostgresDeadlines::find(std::span<const std::string> ids) {

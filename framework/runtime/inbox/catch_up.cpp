@@ -51,6 +51,7 @@ CatchUp::Progress CatchUp::step(const Consumers& consumers, TimePoint wanted) {
   const auto submitted = submitted_;
   auto returned_at = mark_.returned_at.load();
   lock.unlock();
+  if (progress_.handled < interrupted_at) progress_.received = {};  // the engine may have given messages back
   if (progress_.handled >= std::max(wanted, interrupted_at) && returned_at == TimePoint::min()) return progress_;
 
   follow_imports(consumers, interrupted_at);

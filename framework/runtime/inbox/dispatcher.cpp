@@ -164,16 +164,16 @@ void Dispatcher::hold_back_overtaking(std::vector<Deadline>& timers) {
       partitions > 1 && std::ranges::any_of(part_.declared().steps, [](const auto& one) { return !one.key.empty(); });
   const auto latest = std::ranges::max_element(timers, {}, &Deadline::due_at);
   const auto progress = catch_up_.step(consumers, timers.empty() ? TimePoint{} : latest->due_at);
-  const std::scoped_lock lock(mutex_);
+  std::unique_lock lock(mutex_);
   std::erase_if(timers, [&](const Deadline& timer) {
     if (timer.due_at <= progress.handled) return false;
-    // The engine keeps the order within a key, but a message from the stream of another key has its own queue.
+    // The engine's order is not enough: a delivery may leave it for the pending messages.
     return timer.due_at > progress.received || may_be_elsewhere ||
            !engine_.context().leases.held(lane_lease(lane_of(timer.key, partitions))) ||
-           std::ranges::any_of(unanswered_, [&](const JobPtr& job) {
-             return job->about.key != timer.key && job->about.aggregates.contains(timer.key);
-           });
+           std::ranges::any_of(unanswered_, [&](const JobPtr& job) { return job->about.aggregates.contains(timer.key); });
   });
+  lock.unlock();
+  waiting_room_.hold_back(timers);  // last, because a delivery is stored there before it is answered
 }
 
 void Dispatcher::follow_versions() {
@@ -322,6 +322,7 @@ void Dispatcher::defer(std::vector<JobPtr> jobs) {
     }
   } catch (const std::exception&) {
     for (const auto& job : jobs) job->state.cancelled = true;  // the broker delivers them again
+    if (catches_up()) catch_up_.note_absence();
     finished(jobs);
     throw;
   }

@@ -2,6 +2,7 @@
 
 #include "core/key.hpp"
 #include "core/subject.hpp"
+#include "core/time_text.hpp"
 #include "runtime/inbox/external_event.hpp"
 #include "runtime/inbox/importer.hpp"
 #include "runtime/inbox/message_jobs.hpp"
@@ -69,6 +70,25 @@ std::vector<JobPtr> WaitingRoom::withdraw_waiting_for_calls() {
   finished(own);
   jobs.erase(own.begin(), own.end());
   return jobs;
+}
+
+void WaitingRoom::hold_back(std::vector<Deadline>& timers) const {
+  if (timers.empty()) return;
+  const auto& context = engine_.context();
+  std::vector<std::string> sagas;
+  std::vector<std::string> keys;
+  for (const auto& timer : timers) {
+    sagas.push_back(timer.saga_id);
+    keys.push_back(timer.key);
+  }
+  for (auto& row : context.store.begin()->pending().untried(context.part.name(), sagas, keys, abilities_)) {
+    auto& headers = row.message.headers;
+    const auto sent_at = from_rfc3339(headers["ce-time"]).value_or(row.first_failed_at);
+    // A timer that has run may have an open call, for which the message waits.
+    std::erase_if(timers, [&, &saga = headers["ce-sagaid"]](const Deadline& timer) {
+      return timer.attempts == 0 && sent_at <= timer.due_at && (timer.saga_id == saga || timer.key == row.stream.key);
+    });
+  }
 }
 
 std::vector<WaitingMessage> WaitingRoom::take_due(const std::map<std::string, std::string>& running) {

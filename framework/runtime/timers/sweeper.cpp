@@ -68,6 +68,10 @@ std::vector<Deadline> Sweeper::find_due(const std::map<std::string, std::string>
   }
   const auto due_by = polled_.due_by(clock_.now(), engine_.handler().newer() != nullptr);
   std::vector<Deadline> due;
+  for (const auto& [step, from] : next_pages_)
+    if (std::erase(steps, step) > 0)
+      std::ranges::move(store_.begin()->deadlines().take_due(due_by, limit, std::span(&step, 1), from),
+                        std::back_inserter(due));
   // A step with a heap of older timers fills the answer, so the others are asked for again without it.
   while (!steps.empty()) {
     auto found = store_.begin()->deadlines().take_due(due_by, limit, steps);
@@ -84,11 +88,25 @@ std::vector<Deadline> Sweeper::find_due(const std::map<std::string, std::string>
   return due;
 }
 
-std::size_t Sweeper::sweep() {
-  auto due = store_.outlook().timers_from() > clock_.now() ? std::vector<Deadline>() : find_due(polled_.snapshot());
+void Sweeper::hold_back(std::vector<Deadline>& due) {
+  std::map<std::string, std::size_t> held;
+  std::map<std::string, TimePoint> ends;
+  for (const auto& timer : due) {
+    ++held[timer.step];
+    ends[timer.step] = std::max(ends[timer.step], timer.due_at);
+  }
   const auto found = due.size();
   settings_.hold_back(due);
   held_back_ = found - due.size();
+  for (const auto& timer : due) --held[timer.step];
+  auto starts = std::exchange(next_pages_, {});
+  for (const auto& [step, count] : held)
+    if (count >= PolledJobs::capacity) next_pages_[step] = std::max(ends[step], starts[step] + TimePoint::duration(1));
+}
+
+std::size_t Sweeper::sweep() {
+  auto due = store_.outlook().timers_from() > clock_.now() ? std::vector<Deadline>() : find_due(polled_.snapshot());
+  hold_back(due);
   if (due.empty()) return 0;
   std::vector<JobPtr> jobs;
   for (auto& timer : due) {

@@ -28,6 +28,8 @@ class Sweeper final : public JobSource {
   [[nodiscard]] std::size_t sweep();
   /// `running`: see PolledJobs::snapshot(). Those timers are left out.
   [[nodiscard]] std::vector<Deadline> find_due(const std::map<std::string, std::string>& running);
+  /// Removes the timers that have to wait, and notes where the next sweep reads.
+  void hold_back(std::vector<Deadline>& due);
 
   Engine& engine_;
   const Part& part_;
@@ -38,6 +40,8 @@ class Sweeper final : public JobSource {
   const RetryPolicy& retry_;
   const Settings settings_;
   std::size_t held_back_ = 0;  ///< by the last sweep
+  /// For each step with a full page of timers that are held back: the due time at which the next sweep goes on.
+  std::map<std::string, TimePoint> next_pages_;
   PolledJobs polled_;
 };
 

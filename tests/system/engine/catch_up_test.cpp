@@ -54,6 +54,27 @@ TEST_F(CatchingUp, ATimerWaitsForTheMessagesOfAnInstanceThatHasDied) {
   EXPECT_EQ(history("a"), "Opened Refunded Expired");
 }
 
+TEST_F(CatchingUp, TimersWaitForAMessageBehindAStepLimitAndOthersPass) {
+  start({{"QUADRILLE_STEP_LIMIT", "Seat.concurrency=1,Seat.timeout=1h"}});
+  send("Open", "other");
+  ASSERT_EQ(post("Split", "a", new_uuid(), 0, R"(, "seats": ["1 Seat:wait", "2 Seat:wait"])").status, 201);
+  ASSERT_TRUE(eventually([&] { return count("waiting") == 2; }));
+  const auto saga = sql("SELECT min(saga_id) FROM quadrille.events", "desk");
+  // These are more than one sweep reads.
+  sql("INSERT INTO quadrille.deadlines (id, step, key, saga_id, causation_id, hops, traceparent, due_at) "
+      "SELECT gen_random_uuid(), 'Expire', 'held ' || n, '" +
+      saga + "', gen_random_uuid(), 1, '', now() FROM generate_series(1, 1300) AS n");
+  sql("UPDATE quadrille.deadlines SET due_at = now() WHERE key = 'other'");
+  ASSERT_TRUE(eventually([&] { return history("other") == "Opened Expired"; }));
+  EXPECT_EQ(count("events WHERE type = 'tickets.Expired'"), 1);
+
+  sql("DELETE FROM quadrille.deadlines WHERE key <> 'held 1'");
+  release();
+  ASSERT_TRUE(eventually([&] { return history("held 1") == "Expired"; }));
+  EXPECT_EQ(sql("SELECT type FROM quadrille.events ORDER BY position DESC LIMIT 1"), "tickets.Expired");
+  EXPECT_EQ(count("events WHERE type = 'tickets.Seated'"), 2);
+}
+
 TEST_F(CatchingUp, ATotalRateIsDividedByThePartitions) {
   partitions_ = 16;
   start({{"QUADRILLE_STEP_LIMIT", "Charge.total-rate=4/s"}, {"QUADRILLE_LEASE_TIME", "3s"}});

@@ -115,6 +115,11 @@ class WatchedInbox final : public Inbox, public AppliedVersions, public PendingM
                                                            std::string_view message_id) override {
     return inner_.pending().find_waiting(consumer, message_id);
   }
+  [[nodiscard]] std::vector<WaitingMessage> untried(std::string_view consumer, std::span<const std::string> saga_ids,
+                                                    std::span<const std::string> keys,
+                                                    std::span<const std::string> reacts) override {
+    return inner_.pending().untried(consumer, saga_ids, keys, reacts);
+  }
   [[nodiscard]] std::optional<std::uint64_t> oldest_waiting(std::string_view consumer,
                                                             const StreamName& stream) override {
     return inner_.pending().oldest_waiting(consumer, stream);
