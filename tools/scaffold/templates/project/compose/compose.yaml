@@ -68,7 +68,7 @@ services:
       interval: 5s
       retries: 12
   nats:
-    image: nats:2.10.27-alpine
+    image: nats:2.15.1-alpine
     command: ["-c", "/settings/nats-accounts.conf", "-js", "-sd", "/data", "-m", "8222"]
     volumes: ["nats:/data", "nats-settings:/settings:ro"]
     depends_on:
