@@ -1,5 +1,6 @@
 #include "memory/memory_pending_messages.hpp"
 
+#include "ports/catching_up_reason.hpp"
 #include "ports/wait_name.hpp"
 
 #include <algorithm>
@@ -118,7 +119,7 @@ std::vector<WaitingMessage> MemoryPendingMessages::untried(std::string_view cons
   for (auto& message : all) {
     if (wait_name::is_one(message.item) || (message.item.empty() && is_hidden(message, reacts))) continue;
     const auto saga = message.message.headers["ce-sagaid"];
-    if (message.attempts > 0 || message.stuck)
+    if (message.stuck || (message.attempts > 0 && message.reason.find(catching_up_reason) == std::string::npos))
       blocked.insert(message.stream);
     else if ((message.left_type.empty() ? !blocked.contains(message.stream) : !message.item.empty()) &&
              (std::ranges::count(saga_ids, saga) > 0 || std::ranges::count(keys, message.stream.key) > 0) &&

@@ -1,4 +1,5 @@
 // Implements pending_messages.hpp on the table quadrille.waiting.
+#include "ports/catching_up_reason.hpp"
 #include "ports/wait_name.hpp"
 #include "postgres/array_text.hpp"
 #include "postgres/batch_start.hpp"
@@ -113,6 +114,8 @@ constexpr Statement find_following{
     "w.version > s.version ORDER BY w.version LIMIT $5::bigint) AS w ORDER BY w.version" UP_TO_2_MB,
     Statement::Effect::reads};
 
+#define IS_UNTRIED(table) "(NOT " table ".stuck AND (" table ".attempts = 0 OR strpos(" table ".reason, $5::text) > 0)) "
+
 // No index has the saga, which is in the headers. IN makes a hash table of each array.
 // A stream is handled in order, so only its head can have failed.
 constexpr Statement find_untried{
@@ -121,15 +124,15 @@ constexpr Statement find_untried{
     "FROM (SELECT *, key || left_key AS stream_key, "
     "substring(rest FOR greatest(position('\\x00'::bytea IN rest) - 1, 0)) AS saga FROM "
     "(SELECT *, substring(headers FROM position('\\x00'::bytea || 'ce-sagaid' || '\\x00' IN headers) + 11) AS rest "
-    "FROM quadrille.waiting WHERE consumer = $1 AND attempts = 0 AND NOT stuck "
+    "FROM quadrille.waiting u WHERE consumer = $1 AND " IS_UNTRIED("u")
     "AND (left_type = '' OR (item <> '' AND left(item, 6) <> 'waits ')) OFFSET 0) AS r) AS r "
     "WHERE saga IN (SELECT convert_to(unnest($2::text[]), 'UTF8')) OR stream_key IN (SELECT unnest($3::text[])) "
     "ORDER BY saga, category, left_category, stream_key, version, left_version) AS w "
-    "WHERE w.item <> '' OR ((SELECT o.attempts = 0 AND NOT o.stuck FROM quadrille.waiting o WHERE " MINE("o")
+    "WHERE w.item <> '' OR ((SELECT " IS_UNTRIED("o") "FROM quadrille.waiting o WHERE " MINE("o")
     "AND o.category = w.category AND o.key = w.key ORDER BY o.version LIMIT 1) "
     "AND NOT EXISTS (SELECT FROM quadrille.waiting l WHERE " LEFT_TO_THIS_VERSION
     "AND l.left_category = w.category AND l.left_key = w.key AND l.left_version < w.version "
-    "AND (l.attempts > 0 OR l.stuck) AND NOT " L_IS_WAIT "OFFSET 0))",
+    "AND NOT " IS_UNTRIED("l") "AND NOT " L_IS_WAIT "OFFSET 0))",
     Statement::Effect::reads};
 
 constexpr Statement take_left{
@@ -334,7 +337,7 @@ std::vector<WaitingMessage> PostgresPendingMessages::untried(std::string_view co
                                                              std::span<const std::string> keys,
                                                              std::span<const std::string> reacts) {
   return to_waiting(
-      session_.run(find_untried, {std::string(consumer), array_of(saga_ids), array_of(keys), array_of(reacts)}));
+      session_.run(find_untried, {std::string(consumer), array_of(saga_ids), array_of(keys), array_of(reacts), std::string(catching_up_reason)}));
 }
 
 void PostgresPendingMessages::remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) {

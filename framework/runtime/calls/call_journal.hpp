@@ -66,10 +66,6 @@ inline constexpr std::chrono::days call_retention_without_end{400};
 /// The reason of a message contains this if its step has failed with a call that stands.
 inline constexpr std::string_view settle_command = "`quadrille calls settle`";
 
-/// The same if its step waits because of JobCalls::catch_up_wait.
-inline constexpr std::string_view catching_up_reason =
-    "the participant is catching up, and a later message may have cancelled this saga";
-
 /// The same if the provider has refused a call.
 inline constexpr std::string_view refused_call = "the provider refused the call ";
 

@@ -3,6 +3,7 @@
 #include "core/key.hpp"
 #include "core/sha256.hpp"
 #include "core/uuid.hpp"
+#include "ports/catching_up_reason.hpp"
 
 #include <algorithm>
 

@@ -1,7 +1,6 @@
 #include "runtime/inbox/catch_up.hpp"
 
 #include "quadrille/error.hpp"
-#include "runtime/calls/call_journal.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -65,10 +64,9 @@ CatchUp::Progress CatchUp::step(const Consumers& consumers, TimePoint wanted) {
     return has_acknowledged(consumer, end) || (own == submitted.end() ? consumer.delivered : own->second) >= end;
   });
   if (handling_.goals.empty() || is_overdue(handling_)) {
-    // The postponed steps go before the timers, because their messages were in the broker too.
     mark_.returned_at.compare_exchange_strong(returned_at, TimePoint::min());
-    handling_.is_open = has_postponed_steps() && !is_overdue(handling_);
-    if (!handling_.is_open) progress_.handled = handling_.began;
+    handling_.is_open = false;
+    progress_.handled = handling_.began;
   }
   receiving_.is_open = !receiving_.goals.empty() && !is_overdue(receiving_);
   if (receiving_.goals.empty() && progress_.handled >= interrupted_at) progress_.received = receiving_.began;
@@ -93,14 +91,6 @@ void CatchUp::follow_imports(const Consumers& consumers, TimePoint earliest) {
   };
   importing_.is_open = !is_overdue(importing_) && (!importing_.goals.empty() || !is_published());
   if (!importing_.is_open) imported_ = importing_.began;
-}
-
-bool CatchUp::has_postponed_steps() {
-  const auto oldest = store_.begin()->pending().list(participant_, {.reason = std::string(catching_up_reason)}, 1);
-  if (oldest.empty()) return false;
-  if (std::exchange(oldest_postponed_, oldest.front().message_id) != oldest.front().message_id)
-    handling_.moved_at = clock_.steady();
-  return true;
 }
 
 void CatchUp::open(Round& round, const std::vector<std::string>& consumers, TimePoint began, TimePoint earliest) const {

@@ -36,8 +36,8 @@ class CatchUp {
   };
 
   /// Everything outlives this object.
-  CatchUp(Broker& broker, Store& store, const Clock& clock, BacklogMark& mark, std::string participant)
-      : broker_(broker), store_(store), clock_(clock), mark_(mark), participant_(std::move(participant)) {}
+  CatchUp(Broker& broker, Store& store, const Clock& clock, BacklogMark& mark)
+      : broker_(broker), store_(store), clock_(clock), mark_(mark) {}
 
   /// Asks the broker while `wanted` is not handled, and after an absence or a change of partitions. Called by one
   /// thread. Throws what the broker and the store throw.
@@ -67,8 +67,6 @@ class CatchUp {
   void open(Round& round, const std::vector<std::string>& consumers, TimePoint began, TimePoint earliest) const;
   /// An external message becomes an event in the outbox, and reaches its steps once that is published.
   void follow_imports(const Consumers& consumers, TimePoint earliest);
-  /// A step that any instance has postponed until it has caught up. Each new one counts as progress of the round.
-  [[nodiscard]] bool has_postponed_steps();
   void follow(Round& round, std::span<const ConsumerProgress> consumers, const HasReached& has_reached);
   [[nodiscard]] bool is_overdue(const Round& round) const;
 
@@ -76,14 +74,12 @@ class CatchUp {
   Store& store_;
   const Clock& clock_;
   BacklogMark& mark_;
-  const std::string participant_;
   Round importing_;
   TimePoint imports_acknowledged_at_{};  ///< in that round
   TimePoint imported_{};                 ///< the external messages of this time are in the stream of events
   Round handling_;
   Round receiving_;
   Progress progress_;
-  std::string oldest_postponed_;  ///< its message id
   std::mutex mutex_;
   std::map<std::string, std::uint64_t> submitted_;  ///< by own consumer
   /// Messages that were delivered before this time may have gone to a dead instance or a lost connection.

@@ -1,6 +1,7 @@
 #include "runtime/inbox/waiting_room.hpp"
 
 #include "core/key.hpp"
+#include "core/scope.hpp"
 #include "core/subject.hpp"
 #include "core/time_text.hpp"
 #include "runtime/inbox/external_event.hpp"
@@ -84,9 +85,11 @@ void WaitingRoom::hold_back(std::vector<Deadline>& timers) const {
   for (auto& row : context.store.begin()->pending().untried(context.part.name(), sagas, keys, abilities_)) {
     auto& headers = row.message.headers;
     const auto sent_at = from_rfc3339(headers["ce-time"]).value_or(row.first_failed_at);
-    // A timer that has run may have an open call, for which the message waits.
     std::erase_if(timers, [&, &saga = headers["ce-sagaid"]](const Deadline& timer) {
-      return timer.attempts == 0 && sent_at <= timer.due_at && (timer.saga_id == saga || timer.key == row.stream.key);
+      // An imported event is younger than its message, so only the messages of other sagas are judged by their time.
+      const bool is_ahead = timer.saga_id == saga || (timer.key == row.stream.key && sent_at <= timer.due_at);
+      // A timer that has run may have an open call, for which the message waits.
+      return is_ahead && timer.attempts == 0 && Scope::of(timer.traceparent).operator_reason().empty();
     });
   }
 }

@@ -24,8 +24,8 @@ class WaitingRoom final : public JobSource {
   /// Takes the messages out of the engine that hold up their stream while a call on their aggregate is running. The
   /// next poll records their waits. The caller stores the returned deliveries as pending. Throws like poll().
   [[nodiscard]] std::vector<JobPtr> withdraw_waiting_for_calls();
-  /// Removes the timers that would overtake an earlier pending message of their saga or key which has not had its
-  /// first run, as behind a step limit. Thread-safe.
+  /// Removes the timers that would overtake a pending message of their saga or key which has not had its turn, as
+  /// behind a step limit. An operator's cancellation does not wait. Thread-safe.
   void hold_back(std::vector<Deadline>& timers) const;
   void finished(std::span<const JobPtr> jobs) override { polled_.remove(jobs); }
   [[nodiscard]] PolledJobs& polled() { return polled_; }

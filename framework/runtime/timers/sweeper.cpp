@@ -68,10 +68,15 @@ std::vector<Deadline> Sweeper::find_due(const std::map<std::string, std::string>
   }
   const auto due_by = polled_.due_by(clock_.now(), engine_.handler().newer() != nullptr);
   std::vector<Deadline> due;
-  for (const auto& [step, from] : next_pages_)
-    if (std::erase(steps, step) > 0)
-      std::ranges::move(store_.begin()->deadlines().take_due(due_by, limit, std::span(&step, 1), from),
-                        std::back_inserter(due));
+  for (const auto& [step, from] : std::map(next_pages_)) {
+    if (std::erase(steps, step) == 0) continue;
+    auto page = store_.begin()->deadlines().take_due(due_by, PolledJobs::capacity, std::span(&step, 1), from);
+    if (page.size() < PolledJobs::capacity)
+      next_pages_.erase(step);
+    else
+      next_pages_[step] = std::max(page.back().due_at, from + TimePoint::duration(1));
+    std::ranges::move(page, std::back_inserter(due));
+  }
   // A step with a heap of older timers fills the answer, so the others are asked for again without it.
   while (!steps.empty()) {
     auto found = store_.begin()->deadlines().take_due(due_by, limit, steps);
@@ -99,9 +104,8 @@ void Sweeper::hold_back(std::vector<Deadline>& due) {
   settings_.hold_back(due);
   held_back_ = found - due.size();
   for (const auto& timer : due) --held[timer.step];
-  auto starts = std::exchange(next_pages_, {});
   for (const auto& [step, count] : held)
-    if (count >= PolledJobs::capacity) next_pages_[step] = std::max(ends[step], starts[step] + TimePoint::duration(1));
+    if (count >= PolledJobs::capacity) next_pages_.try_emplace(step, ends[step]);
 }
 
 std::size_t Sweeper::sweep() {

@@ -40,7 +40,7 @@ class Sweeper final : public JobSource {
   const RetryPolicy& retry_;
   const Settings settings_;
   std::size_t held_back_ = 0;  ///< by the last sweep
-  /// For each step with a full page of timers that are held back: the due time at which the next sweep goes on.
+  /// A step whose oldest timers are all held back is read to its end, one page in each sweep. This is where it goes on.
   std::map<std::string, TimePoint> next_pages_;
   PolledJobs polled_;
 };

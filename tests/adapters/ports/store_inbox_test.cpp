@@ -1,5 +1,7 @@
 #include "store_contract.hpp"
 
+#include "ports/catching_up_reason.hpp"
+
 #include <cstdint>
 
 namespace quadrille {
@@ -284,6 +286,8 @@ TEST_P(StoreContract, FindsTheMessagesThatWaitOnlyForTheirFirstRun) {
   add("failed", 2, Waiting::behind, 0);
   add("limited", 3, Waiting::behind, 0);
   messages.back().message.headers["ce-sagaid"] = "saga-behind";
+  add("postponed", 1, Waiting::retry, 1);
+  messages.back().reason = "step Charge waits: " + std::string(catching_up_reason);
   add("early", 2, Waiting::gap, 0);
   for (const std::uint64_t version : {1, 2}) {
     add("items", version, Waiting::behind, 0);
@@ -301,6 +305,7 @@ TEST_P(StoreContract, FindsTheMessagesThatWaitOnlyForTheirFirstRun) {
   using Ids = std::set<std::string>;
   EXPECT_EQ(untried({"saga-limited", "saga-failed", "saga-early", "saga-items"}, {}),
             (Ids{"early2", "items1", "limited1"}));
+  EXPECT_EQ(untried({"saga-postponed"}, {}), Ids{"postponed1"});
   EXPECT_EQ(untried({"saga-behind"}, {}), Ids{"limited3"});
   EXPECT_EQ(untried({}, {"limited", "failed", "early", "items"}), (Ids{"early2", "items1", "limited1", "limited3"}));
   EXPECT_TRUE(untried({"saga-"}, {"other"}).empty());

@@ -60,10 +60,10 @@ TEST_F(CatchingUp, TimersWaitForAMessageBehindAStepLimitAndOthersPass) {
   ASSERT_EQ(post("Split", "a", new_uuid(), 0, R"(, "seats": ["1 Seat:wait", "2 Seat:wait"])").status, 201);
   ASSERT_TRUE(eventually([&] { return count("waiting") == 2; }));
   const auto saga = sql("SELECT min(saga_id) FROM quadrille.events", "desk");
-  // These are more than one sweep reads.
+  // These are more than one sweep reads. They are older than the messages, as after a late import.
   sql("INSERT INTO quadrille.deadlines (id, step, key, saga_id, causation_id, hops, traceparent, due_at) "
       "SELECT gen_random_uuid(), 'Expire', 'held ' || n, '" +
-      saga + "', gen_random_uuid(), 1, '', now() FROM generate_series(1, 1300) AS n");
+      saga + "', gen_random_uuid(), 1, '', now() - interval '1 minute' FROM generate_series(1, 1300) AS n");
   sql("UPDATE quadrille.deadlines SET due_at = now() WHERE key = 'other'");
   ASSERT_TRUE(eventually([&] { return history("other") == "Opened Expired"; }));
   EXPECT_EQ(count("events WHERE type = 'tickets.Expired'"), 1);

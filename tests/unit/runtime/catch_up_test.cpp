@@ -3,7 +3,6 @@
 
 #include "memory/memory_broker.hpp"
 #include "memory/memory_store.hpp"
-#include "runtime/calls/call_journal.hpp"
 #include "testing/virtual_clock.hpp"
 
 #include <gtest/gtest.h>
@@ -38,7 +37,7 @@ class CatchUpRounds : public ::testing::Test {
   memory::MemoryBroker broker_{clock_};
   memory::MemoryStore store_{clock_};
   BacklogMark mark_;
-  CatchUp catch_up_{broker_, store_, clock_, mark_, "desk"};
+  CatchUp catch_up_{broker_, store_, clock_, mark_};
   CatchUp::Consumers consumers_{.events = {"events"}, .imports = {"imports"}};
   std::unique_ptr<Receiver> receiver_;
   int published_ = 0;
@@ -63,19 +62,6 @@ TEST_F(CatchUpRounds, WaitForAFailingImportUnlessItsStreamIsMissing) {
   EXPECT_FALSE(has_reached(due));
   handle("imports");
   EXPECT_TRUE(has_reached(due));
-}
-
-TEST_F(CatchUpRounds, WaitForAStepThatAnotherInstanceHasPostponed) {
-  ASSERT_TRUE(has_reached(later()));
-  const WaitingMessage step{.message_id = "1", .stream = {"order", "1"}, .reason = std::string(catching_up_reason)};
-  auto transaction = store_.begin();
-  transaction->pending().put_waiting("desk", std::span(&step, 1));
-  transaction->commit();
-  transaction.reset();
-  const auto due = later();
-  EXPECT_FALSE(has_reached(due));
-  later(46);
-  EXPECT_TRUE(has_reached(due)) << "a step that hangs does not stop all timers";
 }
 
 TEST_F(CatchUpRounds, WaitWhileDeliveredMessagesAreAcknowledged) {
