@@ -17,8 +17,7 @@ constexpr Statement lock_applied{
 constexpr Statement write_applied{
     "write applied versions",
     "INSERT INTO quadrille.applied AS a (consumer, category, key, version) "
-    "SELECT $1, g.category, g.key, g.version FROM unnest($2::text[], $3::text[], $4::bigint[]) AS g (category, key, "
-    "version) ORDER BY 2, 3 "
+    "SELECT $1, unnest($2::text[]), unnest($3::text[]), unnest($4::bigint[]) ORDER BY 2, 3 "
     "ON CONFLICT (consumer, category, key) DO UPDATE SET version = greatest(a.version, excluded.version)",
     Statement::Effect::joins};
 

@@ -18,22 +18,25 @@ namespace {
   ", (extract(epoch FROM started_at) * 1000000)::bigint, "                        \
   "(extract(epoch FROM coalesce(first_sent_at, started_at)) * 1000000)::bigint, " \
   "(extract(epoch FROM coalesce(step_time, started_at)) * 1000000)::bigint"
-// Sorted, so that transactions lock their rows in one order.
-#define UPSERT_CALLS                                                                                                 \
-  "INSERT INTO quadrille.calls AS c (" CALL_FIELDS                                                                   \
-  ", started_at, expires_at, first_sent_at, step_time) SELECT " CALL_FIELDS                                          \
-  ", to_timestamp(started / 1000000.0), to_timestamp(expires / 1000000.0), to_timestamp(sent / 1000000.0), "         \
-  "to_timestamp(decided / 1000000.0) FROM unnest($1::text[], $2::text[], "                                           \
-  "$3::text[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[], $9::bigint[], $10::bigint[], "            \
-  "$11::bigint[], $12::bytea[], $13::bytea[], $14::bigint[], $15::bigint[], $16::bigint[], $17::text[]::boolean[], " \
-  "$18::text[], $19::bytea[], $20::text[], $21::bigint[], $22::bigint[], $23::bigint[], $24::bigint[], "             \
-  "$25::bigint[]) AS g (" CALL_FIELDS                                                                                \
-  ", started, expires, sent, decided) ORDER BY saga_id, position, name ON CONFLICT (saga_id, name) DO UPDATE SET "   \
-  "job = excluded.job, cause_id = excluded.cause_id, version = excluded.version, position = excluded.position, "     \
-  "request = excluded.request, answer = excluded.answer, status = excluded.status, "                                 \
-  "rejections = excluded.rejections, stage = excluded.stage, handed_over = excluded.handed_over, "                   \
-  "command_hash = excluded.command_hash, command = excluded.command, started_at = excluded.started_at, "             \
-  "first_sent_at = excluded.first_sent_at, step_time = excluded.step_time, answer_type = excluded.answer_type, "     \
+// Sorted, so that transactions lock their rows in one order. In FROM, each unnest() would fill a tuple store.
+#define UPSERT_CALLS                                                                                               \
+  "INSERT INTO quadrille.calls AS c (" CALL_FIELDS                                                                 \
+  ", started_at, expires_at, first_sent_at, step_time) SELECT " CALL_FIELDS                                        \
+  ", to_timestamp(started / 1000000.0), to_timestamp(expires / 1000000.0), to_timestamp(sent / 1000000.0), "       \
+  "to_timestamp(decided / 1000000.0) FROM (SELECT "                                                                \
+  "unnest($1::text[]), unnest($2::text[]), unnest($3::text[]), unnest($4::text[]), "                               \
+  "unnest($5::text[]), unnest($6::text[]), unnest($7::text[]), unnest($8::text[]), "                               \
+  "unnest($9::bigint[]), unnest($10::bigint[]), unnest($11::bigint[]), unnest($12::bytea[]), "                     \
+  "unnest($13::bytea[]), unnest($14::bigint[]), unnest($15::bigint[]), unnest($16::bigint[]), "                    \
+  "unnest($17::text[]::boolean[]), unnest($18::text[]), unnest($19::bytea[]), unnest($20::text[]), "               \
+  "unnest($21::bigint[]), unnest($22::bigint[]), unnest($23::bigint[]), unnest($24::bigint[]), "                   \
+  "unnest($25::bigint[])) AS g (" CALL_FIELDS                                                                      \
+  ", started, expires, sent, decided) ORDER BY saga_id, position, name ON CONFLICT (saga_id, name) DO UPDATE SET " \
+  "job = excluded.job, cause_id = excluded.cause_id, version = excluded.version, position = excluded.position, "   \
+  "request = excluded.request, answer = excluded.answer, status = excluded.status, "                               \
+  "rejections = excluded.rejections, stage = excluded.stage, handed_over = excluded.handed_over, "                 \
+  "command_hash = excluded.command_hash, command = excluded.command, started_at = excluded.started_at, "           \
+  "first_sent_at = excluded.first_sent_at, step_time = excluded.step_time, answer_type = excluded.answer_type, "   \
   "thrown = excluded.thrown, expires_at = excluded.expires_at WHERE c.identity = excluded.identity AND "
 
 constexpr Statement start_calls{"start calls", UPSERT_CALLS

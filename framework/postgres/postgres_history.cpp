@@ -8,7 +8,7 @@ namespace {
 
 constexpr Statement insert_step_records{
     "append step records",
-    "INSERT INTO quadrille.step_records (saga_id, record) SELECT * FROM unnest($1::text[], $2::bytea[])",
+    "INSERT INTO quadrille.step_records (saga_id, record) SELECT unnest($1::text[]), unnest($2::bytea[])",
     Statement::Effect::joins};
 constexpr Statement select_step_records{
     "read step records",
