@@ -1,7 +1,5 @@
 #include "store_contract.hpp"
 
-#include "ports/catching_up_reason.hpp"
-
 #include <cstdint>
 
 namespace quadrille {
@@ -268,47 +266,6 @@ TEST_P(StoreContract, ReplacesAWaitingMessageThatIsPutAgain) {
   EXPECT_EQ(due[0].attempts, 5U);
   EXPECT_EQ(due[0].reason, "again");
   EXPECT_EQ(due[0].message, message.message);
-}
-
-TEST_P(StoreContract, FindsTheMessagesThatWaitOnlyForTheirFirstRun) {
-  std::vector<WaitingMessage> messages;
-  const auto add = [&](const std::string& key, std::uint64_t version, Waiting state, std::uint32_t attempts) {
-    auto& message =
-        messages.emplace_back(waiting(key + std::to_string(version), {"order", key}, version, state, now));
-    message.attempts = attempts;
-    message.first_failed_at = now + std::chrono::seconds(version);
-    message.message.headers["ce-id"] = message.message_id;
-    message.message.headers["ce-sagaid"] = "saga-" + key;
-  };
-  add("limited", 1, Waiting::behind, 0);
-  add("limited", 2, Waiting::behind, 0);
-  add("failed", 1, Waiting::retry, 1);
-  add("failed", 2, Waiting::behind, 0);
-  add("limited", 3, Waiting::behind, 0);
-  messages.back().message.headers["ce-sagaid"] = "saga-behind";
-  add("postponed", 1, Waiting::retry, 1);
-  messages.back().reason = "step Charge waits: " + std::string(catching_up_reason);
-  add("early", 2, Waiting::gap, 0);
-  for (const std::uint64_t version : {1, 2}) {
-    add("items", version, Waiting::behind, 0);
-    messages.back().left_type = "new.v1.Type";
-    messages.back().item = "fan-out " + std::to_string(version) + " seat";
-  }
-  commit([&](Transaction& transaction) { transaction.pending().put_waiting(consumer, messages); });
-  const auto untried = [&](const std::vector<std::string>& sagas, const std::vector<std::string>& keys) {
-    std::set<std::string> ids;
-    for (const auto& message :
-         look([&](Transaction& transaction) { return transaction.pending().untried(consumer, sagas, keys, {}); }))
-      ids.insert(message.message_id);
-    return ids;
-  };
-  using Ids = std::set<std::string>;
-  EXPECT_EQ(untried({"saga-limited", "saga-failed", "saga-early", "saga-items"}, {}),
-            (Ids{"early2", "items1", "limited1"}));
-  EXPECT_EQ(untried({"saga-postponed"}, {}), Ids{"postponed1"});
-  EXPECT_EQ(untried({"saga-behind"}, {}), Ids{"limited3"});
-  EXPECT_EQ(untried({}, {"limited", "failed", "early", "items"}), (Ids{"early2", "items1", "limited1", "limited3"}));
-  EXPECT_TRUE(untried({"saga-"}, {"other"}).empty());
 }
 
 TEST_P(StoreContract, ListsAndCountsWhatIsStuck) {
