@@ -124,7 +124,7 @@ bool Connection::send(const Command& command) {
   std::vector<int> lengths;
   std::vector<int> formats;
   for (const auto& parameter : command.parameters) {
-    values.push_back(parameter.bytes() == sql_null ? nullptr : parameter.bytes().c_str());
+    values.push_back(parameter.is_null() ? nullptr : parameter.bytes().c_str());
     lengths.push_back(static_cast<int>(parameter.bytes().size()));
     formats.push_back(parameter.is_binary() ? 1 : 0);
   }

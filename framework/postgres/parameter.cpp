@@ -1,6 +1,7 @@
 #include "postgres/parameter.hpp"
 
 #include "postgres/replication/bytes.hpp"
+#include "quadrille/sql.hpp"
 
 #include <array>
 
@@ -62,6 +63,8 @@ void BinaryArray::add_null_bytes() {
   put_u32(elements_, null_length);
 }
 
+Parameter::Parameter(std::string text) : bytes_(std::move(text)), is_null_(bytes_ == sql_null) {}
+
 Parameter::Parameter(const BinaryArray& array) : is_binary_(array.count_ > 0 && !array.has_nul_in_text_) {
   if (!is_binary_) {
     bytes_ = elements_as_text(array.type_, ByteReader(array.elements_));
@@ -72,6 +75,15 @@ Parameter::Parameter(const BinaryArray& array) : is_binary_(array.count_ > 0 && 
   bytes_.reserve(sizeof header + array.elements_.size());
   for (const auto word : header) put_u32(bytes_, word);
   bytes_ += array.elements_;
+  elements_ = array.count_;
+}
+
+void Parameter::unwrap() {
+  constexpr std::size_t header_bytes = 20;
+  ByteReader element(std::string_view(bytes_).substr(header_bytes));
+  is_null_ = element.u32() == null_length;
+  bytes_ = std::string(element.rest());
+  elements_ = 0;
 }
 
 std::string Parameter::text() const {

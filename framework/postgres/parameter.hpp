@@ -40,7 +40,7 @@ class BinaryArray {
 class Parameter {
  public:
   // NOLINTBEGIN(google-explicit-constructor): a list of parameters is written as a list of their values
-  Parameter(std::string text) : bytes_(std::move(text)) {}
+  Parameter(std::string text);
   Parameter(const char* text) : bytes_(text) {}
   /// An array is sent as text if it is empty, and so has no type, or if a text in it has a NUL and must be refused.
   Parameter(const BinaryArray& array);
@@ -50,10 +50,16 @@ class Parameter {
   [[nodiscard]] const std::string& bytes() const { return bytes_; }
   /// The text form, for a client that sends no other.
   [[nodiscard]] std::string text() const;
+  [[nodiscard]] bool is_null() const { return is_null_; }
+  [[nodiscard]] bool has_one_element() const { return elements_ == 1; }
+  /// Replaces such an array by its element, which has no text().
+  void unwrap();
 
  private:
   std::string bytes_;
+  std::uint32_t elements_ = 0;  ///< of a binary array
   bool is_binary_ = false;
+  bool is_null_ = false;
 };
 using ParameterList = std::vector<Parameter>;
 

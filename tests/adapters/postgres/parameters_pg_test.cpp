@@ -1,6 +1,7 @@
 // PostgreSQL reads a binary array, and its text form, as the elements that were added.
 #include "postgres/session.hpp"
 #include "quadrille/error.hpp"
+#include "quadrille/sql.hpp"
 #include "support/temporary_database.hpp"
 
 #include <gmock/gmock.h>
@@ -53,6 +54,32 @@ TEST_F(BinaryArrays, KeepRandomElementsInBothForms) {
     expect_elements("bigint", arrays[1], expected[1]);
     expect_elements("bytea", arrays[2], expected[2]);
   }
+}
+
+TEST_F(BinaryArrays, JoinedWritesStoreOneRowWithoutArrays) {
+  static constexpr Statement write{
+      "write", "INSERT INTO written SELECT unnest($1::text[]), unnest($2::bigint[]::integer[]), unnest($3::bytea[])",
+      Statement::Effect::joins};
+  static constexpr Statement show{"show", "SELECT current_query(), cardinality($1::text[])", Statement::Effect::joins};
+  Pool owner({.url = database_.owner_url(), .application_name = "test"});
+  Session session(owner);
+  session.run_once("CREATE TABLE written (name text, number integer, bytes bytea)", {});
+  const std::vector<std::optional<std::string>> values{std::nullopt, "", std::string(sql_null), "\xff"};
+  for (const auto& value : values)
+    for (const std::size_t count : {1U, 2U}) {
+      std::array<BinaryArray, 3> columns;
+      for (std::size_t i = 0; i < count; ++i) {
+        columns[0].add("{\"é\",NULL}");
+        columns[1].add(std::int64_t{-7});
+        value ? columns[2].add_bytes(*value) : columns[2].add_null_bytes();
+      }
+      std::string sent;
+      session.later(write, {columns.begin(), columns.end()});
+      session.later(show, {columns[0]}, [&](const Rows& rows) { sent = rows.text(0, 0); });
+      const SqlRow row{"{\"é\",NULL}", "-7", value ? std::optional(to_bytea(*value)) : std::nullopt};
+      EXPECT_EQ(session.run_once("DELETE FROM written RETURNING *", {}).to_sql_rows(), std::vector(count, row));
+      EXPECT_THAT(sent, ::testing::HasSubstr(count == 1 ? "($2::bigint::integer)" : "unnest($2::bigint[]::integer[])"));
+    }
 }
 
 TEST_F(BinaryArrays, TextWithANulIsRefusedBeforeItIsSent) {
