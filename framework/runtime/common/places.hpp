@@ -45,6 +45,10 @@ class Places {
     }
     return Place(this);
   }
+  [[nodiscard]] bool has_waiters() {
+    const std::scoped_lock lock(mutex_);
+    return !waiters_.empty();
+  }
 
  private:
   struct Waiter {

@@ -97,7 +97,9 @@ void Engine::start_batch() {
   if (settings_.drive == Drive::steps || is_batch_posted_ || phase_ == Phase::aborting || batches_.size() > 1) return;
   const auto now = context_.clock.steady();
   if (!batches_.empty() && now < batches_.front() + tuning_.second_batch_after) return;
-  if (!scheduler_.needs_batch(settings_.batch, now)) return saturating_.clear();  // the watchdog asks again
+  const ConnectionQueues queues{environment_.sql_connections.has_waiters(),
+                                environment_.slow_connections.has_waiters()};
+  if (!scheduler_.needs_batch(settings_.batch, now, queues)) return saturating_.clear();  // the watchdog asks again
   is_batch_posted_ = true;
   workers_->post([this] { run_batch(); });
 }

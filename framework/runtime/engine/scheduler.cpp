@@ -217,12 +217,18 @@ void Scheduler::rebuild_lanes() {
   std::erase_if(queues_, [](const auto& queue) { return queue.second.entries.empty(); });
 }
 
-bool Scheduler::needs_batch(std::size_t batch_size, Instant now) const {
+bool Scheduler::needs_batch(std::size_t batch_size, Instant now, ConnectionQueues queues) const {
+  const auto may_wait = [&](const Job& job) {
+    if (job.about.may_wait) return true;
+    return job.needs_run() && profiles_.expects_own_transaction(job) &&
+           (queues.of_all_steps || (queues.of_slow_steps && profiles_.habits_of(job).is_slow));
+  };
   std::size_t jobs = 0;
   for (const auto& lane : lanes_)
     for (const auto* queue : lane.queues)
       for (const auto& entry : queue->entries)
-        if (!entry.job->about.may_wait || now >= entry.added + tuning_.idle_event_wait ||
+        // A worker may be changing the state of a job that is taken.
+        if (entry.taken || !may_wait(*entry.job) || now >= entry.added + tuning_.idle_event_wait ||
             ++jobs >= std::min(batch_size, tuning_.enough_idle_events))
           return true;
   return false;

@@ -10,6 +10,12 @@
 
 namespace quadrille::runtime {
 
+/// Whether running steps wait for a connection.
+struct ConnectionQueues {
+  bool of_all_steps = false;
+  bool of_slow_steps = false;
+};
+
 /// One queue of jobs per key. Hands out each key's jobs in order. The kinds of work take
 /// turns, so that a flood of one delays no other. Not thread-safe.
 class Scheduler {
@@ -34,7 +40,8 @@ class Scheduler {
   [[nodiscard]] std::vector<JobPtr> remove_held_up(Instant since, const std::function<bool(const Job&)>& matches);
 
   /// False while only a few jobs could start, and all of them may still wait for a batch that is needed anyway.
-  [[nodiscard]] bool needs_batch(std::size_t batch_size, Instant now) const;
+  /// That holds for events that start no step, and for jobs that would only join a queue for connections.
+  [[nodiscard]] bool needs_batch(std::size_t batch_size, Instant now, ConnectionQueues queues = {}) const;
   /// When the next waiting job may start, apart from limits.
   [[nodiscard]] std::optional<Instant> next_start() const;
   [[nodiscard]] std::size_t size() const { return size_; }

@@ -15,6 +15,10 @@ class StepProfiles {
   [[nodiscard]] const Tuning& tuning() const { return tuning_; }
   /// Whether the job runs alone on its keys, under an attempt.
   [[nodiscard]] bool isolates(const Job& job);
+  /// Whether its steps have lately needed a transaction of their own.
+  [[nodiscard]] bool expects_own_transaction(const Job& job) {
+    return std::ranges::any_of(job.about.steps, [this](const auto& step) { return of(step).runs_under_attempt > 0; });
+  }
   struct Habits {
     bool is_slow = false;  ///< it calls, or takes long in its own code
     EarlyLocks early_locks;

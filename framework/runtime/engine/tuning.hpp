@@ -21,7 +21,7 @@ struct Tuning {
   Milliseconds second_batch_after{500};     ///< concurrent batches would wait for each other's resources
   std::size_t worthwhile_batch = 24;        ///< smaller ones may be followed by a pause: see BatchPace
   Milliseconds longest_batch_pause{40};
-  Milliseconds idle_event_wait{50};     ///< events that start no step wait this long for a batch,
+  Milliseconds idle_event_wait{50};     ///< jobs that need no batch yet wait this long for one,
   std::size_t enough_idle_events = 32;  ///< or for this number, which is below a consumer's window
 
   // Workers

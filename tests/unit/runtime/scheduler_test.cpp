@@ -110,6 +110,23 @@ TEST(Scheduler, EventsWithoutAStepWaitBrieflyForAnotherJobOrAFullBatch) {
   }
 }
 
+TEST(Scheduler, OnlyJobsThatWouldQueueForAConnectionWaitForALargerBatch) {
+  StepProfiles profiles({}, {.trial_runs = 0});
+  profiles.observe(*job_of(0, "a", "Charge"), 0ms, true);
+  for (const auto* step : {"Charge", "Ship"}) profiles.note_own_transaction(*job_of(0, "a", step));
+  const auto starts = [&](const char* step, ConnectionQueues queues, std::chrono::milliseconds waited = 0ms) {
+    Scheduler scheduler(profiles);
+    scheduler.add(job_of(1, "b", step), Instant{});
+    return scheduler.needs_batch(100, Instant{} + waited, queues);
+  };
+  EXPECT_TRUE(starts("Ship", {}));
+  EXPECT_FALSE(starts("Ship", {.of_all_steps = true}, 49ms));
+  EXPECT_TRUE(starts("Ship", {.of_all_steps = true}, 50ms));
+  EXPECT_TRUE(starts("Ship", {.of_slow_steps = true}));
+  EXPECT_FALSE(starts("Charge", {.of_slow_steps = true}));
+  EXPECT_TRUE(starts("Notify", {.of_all_steps = true, .of_slow_steps = true}));
+}
+
 TEST(FanOutItem, OvertakesOnlyOtherItemsOfItsFanOutWithOtherKeys) {
   const auto item = ItemName::of("f 2 account b");
   EXPECT_EQ(item.key, "account b");
