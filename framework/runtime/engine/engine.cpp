@@ -125,7 +125,7 @@ bool Engine::run_batch(const std::string& only_key) {
   const bool has_committed = transact(jobs, nullptr);
   lock.lock();
   if (has_committed && settings_.drive == Drive::threads)
-    if (const auto pause = pace_.after(context_.clock.steady() - now, jobs.size(), tuning_); pause.count() > 0) {
+    if (const auto pause = pace_.after(context_.clock.steady() - now, jobs.size()); pause.count() > 0) {
       lock.unlock();
       std::this_thread::sleep_for(pause);
       lock.lock();

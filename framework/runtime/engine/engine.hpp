@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/worker_pool.hpp"
+#include "runtime/common/batch_pace.hpp"
 #include "runtime/common/drive.hpp"
-#include "runtime/engine/batch_pace.hpp"
 #include "runtime/engine/crash_witness.hpp"
 #include "runtime/engine/scheduler.hpp"
 #include "runtime/engine/step_run.hpp"

@@ -19,10 +19,8 @@ struct Tuning {
   std::size_t max_batch_keys = 500;         ///< each needs a place in PostgreSQL's shared lock table
   std::size_t max_batch_bytes = 4U << 20U;  ///< a batch copies its events, and libpq never shrinks its buffers
   Milliseconds second_batch_after{500};     ///< concurrent batches would wait for each other's resources
-  std::size_t worthwhile_batch = 24;        ///< smaller ones may be followed by a pause: see BatchPace
-  Milliseconds longest_batch_pause{40};
-  Milliseconds idle_event_wait{50};     ///< jobs that need no batch yet wait this long for one,
-  std::size_t enough_idle_events = 32;  ///< or for this number, which is below a consumer's window
+  Milliseconds idle_event_wait{50};         ///< jobs that need no batch yet wait this long for one,
+  std::size_t enough_idle_events = 32;      ///< or for this number, which is below a consumer's window
 
   // Workers
   std::uint32_t trial_runs = 3;      ///< quick runs under an attempt, because a step may turn out to call

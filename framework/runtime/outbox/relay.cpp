@@ -112,6 +112,7 @@ void Relay::run(const std::stop_token& stopping) {
 
 std::optional<std::chrono::milliseconds> Relay::step() {
   settings_.beat();
+  pause_ = {};
   try {
     auto pause = std::min(settings_.slow_poll, between_lease_looks);  // nobody rings when it becomes ours
     if (const auto lease = leases_.held(lease_name))
@@ -235,7 +236,7 @@ void Relay::listen(const std::stop_token& stopping) {
 void Relay::wait(const std::stop_token& stopping, std::chrono::milliseconds longest) {
   std::unique_lock lock(mutex_);
   // What the broker does not take holds up nothing else; but while it takes nothing, not every commit is a new try.
-  const auto least = goes_through_ ? std::chrono::milliseconds(0) : std::min(longest, between_failures);
+  const auto least = std::min(longest, goes_through_ ? pause_ : between_failures);
   bell_.wait_for(lock, stopping, least, [] { return false; });
   bell_.wait_for(lock, stopping, longest - least, [this] { return rung_ || !offered_.empty(); });
 }
@@ -309,7 +310,13 @@ std::size_t Relay::publish(std::vector<Outbox::Entry> entries, OutboxSource& sou
       senders.push_back(stream++);
     }
     if (messages.empty()) break;
+    const auto sent = clock_.steady();
     const auto answers = broker_.publish(messages);
+    if (wave == 0 && std::ranges::all_of(answers, [](Published answer) { return answer == Published::stored; })) {
+      const auto pause = pace_.after(clock_.steady() - sent, messages.size());
+      // While events come one by one, a pause would gather nothing.
+      if (messages.size() > 1) pause_ = std::chrono::floor<std::chrono::milliseconds>(pause);
+    }
     for (std::size_t i = 0; i < answers.size(); ++i) {
       auto& [position, event] = *senders[i]->second[wave];
       if (answers[i] == Published::refused)

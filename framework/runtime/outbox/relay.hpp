@@ -7,6 +7,7 @@
 #include "ports/broker.hpp"
 #include "ports/outbox_source.hpp"
 #include "ports/store.hpp"
+#include "runtime/common/batch_pace.hpp"
 #include "runtime/common/drive.hpp"
 #include "runtime/fencing/lease_keeper.hpp"
 #include "telemetry/log.hpp"
@@ -109,6 +110,8 @@ class Relay {
   std::size_t offered_bytes_ = 0;
   // Of the worker, and of drain() after its end.
   std::uint32_t failures_ = 0;
+  BatchPace pace_;
+  std::chrono::milliseconds pause_{};               ///< after this round, so that the next one publishes more at once
   bool goes_through_ = true;                        ///< the broker has taken something of what it was given last
   std::map<std::uint64_t, std::string> published_;  ///< not removed yet, with the keys of their aggregates
   Recent<StreamName, std::uint64_t> newest_;        ///< versions that the broker has

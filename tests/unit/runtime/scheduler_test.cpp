@@ -1,8 +1,8 @@
 #include "runtime/engine/scheduler.hpp"
 
+#include "runtime/common/batch_pace.hpp"
 #include "runtime/common/item_name.hpp"
 #include "runtime/config/step_limit_text.hpp"
-#include "runtime/engine/batch_pace.hpp"
 #include "runtime/engine/key_guard.hpp"
 #include "runtime/engine/step_run.hpp"
 #include "testing/virtual_clock.hpp"
@@ -156,17 +156,16 @@ TEST(Scheduler, GivesEachStepItsShareOfABatch) {
 }
 
 TEST(BatchPace, PausesOnlyBetweenSmallBatchesThatHaveBecomeSlow) {
-  const Tuning tuning;
   for (const auto usual : {1ms, 30ms}) {
     BatchPace pace;
-    for (int i = 0; i < 100; ++i) ASSERT_EQ(pace.after(usual * (1 + i % 2), 1, tuning), 0ms);
+    for (int i = 0; i < 100; ++i) ASSERT_EQ(pace.after(usual * (1 + i % 2), 1), 0ms);
   }
   BatchPace pace;
-  for (int i = 0; i < 100; ++i) static_cast<void>(pace.after(2ms, 1, tuning));
-  EXPECT_EQ(pace.after(20ms, 1, tuning), 0ms) << "a single slow one";
-  for (int i = 0; i < 20; ++i) static_cast<void>(pace.after(20ms, 1, tuning));
-  EXPECT_GT(pace.after(20ms, 1, tuning), 20ms);
-  EXPECT_EQ(pace.after(20ms, 100, tuning), 0ms);
+  for (int i = 0; i < 100; ++i) static_cast<void>(pace.after(2ms, 1));
+  EXPECT_EQ(pace.after(20ms, 1), 0ms) << "a single slow one";
+  for (int i = 0; i < 20; ++i) static_cast<void>(pace.after(20ms, 1));
+  EXPECT_GT(pace.after(20ms, 1), 20ms);
+  EXPECT_EQ(pace.after(20ms, 100), 0ms);
 }
 
 TEST(CrashCount, KeepsNamedAndUnknownEndsApart) {
