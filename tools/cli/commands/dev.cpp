@@ -263,7 +263,7 @@ void run(const DevOptions& options, bool start_services) {
   wait_for_stop(signals, options, system, restarters);
   const auto dead = system.ended();
   for (const auto& [name, code] : system.stop_services())
-    if (code != 0 && !dead.contains(name)) dev::report_end(std::cerr, name, {code, folder / (name + ".log")});
+    if (code != 0 && !dead.contains(name)) dev::report_end(std::cerr, name, system.end_of(name, code));
 }
 
 void add_options(CLI::App& command, DevOptions& options) {

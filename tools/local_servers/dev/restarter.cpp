@@ -19,10 +19,12 @@ constexpr std::chrono::seconds stop_timeout{40};
 }  // namespace
 
 void report_end(std::ostream& out, const std::string& name, const System::End& end) {
-  const auto& [code, log] = end;
+  const auto& [code, log, offset] = end;
   const std::string how =
       code > 128 ? "was ended by signal " + std::to_string(code - 128) : "ended with exit code " + std::to_string(code);
-  out << "\n" << name << " " << how << "; the end of " << log.string() << ":\n" << embedded::tail(log) << std::flush;
+  const auto lines = embedded::tail(log, offset);
+  out << "\n" << name << " " << how << "; the end of " << log.string() << ":\n" << lines;
+  out << (lines.ends_with('\n') ? "" : "\n") << std::flush;
 }
 
 Restarter::Restarter(System& system, ServiceSpec service, std::filesystem::path migrations, std::ostream& out)
@@ -64,8 +66,7 @@ bool Restarter::watch_program() {
 void Restarter::notice_exit() {
   const auto code = system_.process(service_.participant).wait(std::chrono::milliseconds(0));
   if (!code) return;
-  const auto log = system_.log(service_.participant);
-  report_end(out_, log.stem().string(), {*code, log});
+  report_end(out_, service_.participant, system_.end_of(system_.log(service_.participant).stem(), *code));
   if (*code == 0) {
     phase_ = Phase::stopped;
     say() << "stopped; it starts again when " << service_.program.string() << " is rebuilt or touched" << std::endl;
@@ -76,7 +77,9 @@ void Restarter::notice_exit() {
 }
 
 void Restarter::retry_later() {
-  if (finished_version(service_.program))
+  if (system_.process(service_.participant).running())
+    say() << "the old process keeps running; trying again in " << delay_.count() << " s" << std::endl;
+  else if (finished_version(service_.program))
     say() << "restarting in " << delay_.count() << " s" << std::endl;
   else
     say() << "restarting when " << service_.program.string() << " is built" << std::endl;

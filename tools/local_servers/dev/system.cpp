@@ -132,9 +132,10 @@ void System::start(const std::string& participant, int instance) {
   if (const auto old = processes_.find(name); old != processes_.end()) old->second.stop();
   auto arguments = service.flags;
   arguments.insert(arguments.begin(), service.program.string());
+  const auto output = log(participant, instance);
+  log_offsets_[name] = std::filesystem::is_regular_file(output) ? static_cast<std::streamoff>(file_size(output)) : 0;
   processes_.insert_or_assign(
-      name,
-      embedded::ChildProcess({.arguments = arguments, .environment = environment, .output = log(participant, instance)}));
+      name, embedded::ChildProcess({.arguments = arguments, .environment = environment, .output = output}));
 }
 
 void System::start_all() {
@@ -147,7 +148,7 @@ void System::await_ready(const std::string& participant, int instance) {
   const auto ready = [&] { return is_ready(http(participant, instance)); };
   if (!embedded::await([&] { return !service.running() || ready(); }, patience) || !service.running())
     throw std::runtime_error("service " + id(participant, instance) + " is not ready:\n" +
-                             embedded::tail(log(participant, instance)));
+                             embedded::tail(log(participant, instance), log_offsets_.at(id(participant, instance))));
 }
 
 void System::await_all_ready() {
@@ -166,11 +167,14 @@ std::filesystem::path System::log(const std::string& participant, int instance) 
   return options_.folder / (id(participant, instance) + ".log");
 }
 
+System::End System::end_of(const std::string& name, int code) const {
+  return {code, options_.folder / (name + ".log"), log_offsets_.at(name)};
+}
+
 std::map<std::string, System::End> System::ended() {
   std::map<std::string, End> ends;
   for (auto& [name, process] : processes_)
-    if (const auto code = process.wait(std::chrono::milliseconds(0)))
-      ends.emplace(name, End{*code, options_.folder / (name + ".log")});
+    if (const auto code = process.wait(std::chrono::milliseconds(0))) ends.emplace(name, end_of(name, *code));
   for (std::size_t i = 0; i < nats_->size(); ++i)
     if (const auto code = nats_->server(i).ended())
       ends.emplace("nats-" + std::to_string(i + 1), End{*code, nats_->server(i).log()});

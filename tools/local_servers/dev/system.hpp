@@ -8,6 +8,7 @@
 
 #include <filesystem>
 #include <functional>
+#include <ios>
 #include <map>
 #include <memory>
 #include <string>
@@ -84,7 +85,10 @@ class System {
   struct End {
     int code = 0;
     std::filesystem::path log;
+    std::streamoff log_offset = 0;  ///< where the output of this process begins
   };
+  /// Describes the latest process of the instance `participant-instance`, which has ended with `code`.
+  [[nodiscard]] End end_of(const std::string& name, int code) const;
   /// What has ended by itself since it was started: services by `participant-instance`, nats-1 and so on, postgresql.
   [[nodiscard]] std::map<std::string, End> ended();
   /// Exit codes of all services stopped by SIGTERM, by `participant-instance`.
@@ -102,6 +106,7 @@ class System {
   std::shared_ptr<embedded::PostgresServer> postgres_;
   std::map<std::string, std::string> passwords_;
   std::map<std::string, int> http_ports_;
+  std::map<std::string, std::streamoff> log_offsets_;
   std::map<std::string, LocalProvider> providers_;
   std::map<std::string, embedded::ChildProcess> processes_;
 };

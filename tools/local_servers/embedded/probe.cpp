@@ -28,9 +28,10 @@ bool accepts_connections(int port) {
   return connected;
 }
 
-std::string tail(const std::filesystem::path& file) {
+std::string tail(const std::filesystem::path& file, std::streamoff offset) {
   constexpr std::size_t shown = 15;
   std::ifstream input(file);
+  if (offset > 0) input.seekg(offset);
   std::deque<std::string> lines;
   for (std::string line; std::getline(input, line);) {
     lines.push_back(line);
@@ -38,7 +39,7 @@ std::string tail(const std::filesystem::path& file) {
   }
   std::string text;
   for (const auto& line : lines) text += line + "\n";
-  return text.empty() ? "(nothing in " + file.string() + ")" : text;
+  return text.empty() ? (offset > 0 ? "(nothing new in " : "(nothing in ") + file.string() + ")" : text;
 }
 
 }  // namespace quadrille::embedded

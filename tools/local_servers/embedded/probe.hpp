@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <ios>
 #include <string>
 #include <thread>
 
@@ -31,7 +32,7 @@ bool await(const Condition& condition, std::chrono::milliseconds longest,
 /// Somebody listens on the port of the loopback interface.
 [[nodiscard]] bool accepts_connections(int port);
 
-/// The last lines of a file; says so where there is none.
-[[nodiscard]] std::string tail(const std::filesystem::path& file);
+/// The last lines of a file from the byte `offset` on; says so where there is none.
+[[nodiscard]] std::string tail(const std::filesystem::path& file, std::streamoff offset = 0);
 
 }  // namespace quadrille::embedded
