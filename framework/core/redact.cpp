@@ -12,6 +12,8 @@ std::string without_password(const std::string& text) {
     const auto shown = end == std::string::npos ? 0 : end;
     return without_password(text.substr(0, shown)) + " ... and " + std::to_string(text.size() - shown) + " bytes more";
   }
+  // Every pattern below needs one of these characters, and the patterns are slow.
+  if (text.find_first_of("@=") == std::string::npos) return text;
   // scheme://user:SECRET@host (several in a list of servers), and tokens as scheme://SECRET@host for NATS
   // Users and passwords may have commas, and where they were not encoded slashes and another @, passwords blanks as
   // well: up to the last @ before a blank, or before the next server.
