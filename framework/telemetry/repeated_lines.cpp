@@ -22,10 +22,15 @@ std::string without_numbers(std::string_view text) {
   return result;
 }
 
+/// One lock timeout comes with several contexts, such as "while updating tuple" or "while locking tuple", or with none.
+std::string_view without_sql_context(std::string_view text) {
+  return text.substr(0, text.find(" while ", text.find("PostgreSQL: ")));
+}
+
 }  // namespace
 
 bool RepeatedLines::admit(Level level, std::string_view text, const Fields& fields, Time now) {
-  std::pair name(level, fields.step + "\n" + without_numbers(text));
+  std::pair name(level, fields.step + "\n" + without_numbers(without_sql_context(text)));
   if (kinds_.size() >= max_kinds && !kinds_.contains(name)) name.second.clear();
   auto& kind = kinds_.try_emplace(std::move(name), Kind{.due = now + interval}).first->second;
   if (++kind.written <= lines_in_full) return true;

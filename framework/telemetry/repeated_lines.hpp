@@ -16,7 +16,7 @@ class RepeatedLines {
  public:
   using Time = std::chrono::steady_clock::time_point;
   static constexpr std::chrono::seconds interval{30};
-  static constexpr std::uint64_t lines_in_full = 10;
+  static constexpr std::uint64_t lines_in_full = 5;
   /// Further kinds count as one for each level.
   static constexpr std::size_t max_kinds = 100;
 

@@ -142,9 +142,8 @@ TEST_F(SharedResources, LockedRowIsNamedOnlyTenTimesForManySteps) {
   std::this_thread::sleep_for(std::chrono::seconds(2));  // the others give up too
   blocker.commit();
   ASSERT_TRUE(charged(40));
-  EXPECT_LE(lines("runs again: PostgreSQL: failed to take from a quantity: ERROR:  canceling statement due to lock "
-                  "timeout while updating tuple"),
-            10);
+  EXPECT_LE(lines("runs again: PostgreSQL: failed to take from a quantity: ERROR:  canceling statement due to lock"),
+            5);
 }
 
 }  // namespace

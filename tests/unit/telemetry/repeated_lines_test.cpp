@@ -22,8 +22,8 @@ TEST(RepeatedLines, AnOutageWritesOneLineForEachInterval) {
     now += RepeatedLines::interval;
     for (const auto& line : lines.take_due(now)) counts.push_back(line.count);
   }
-  EXPECT_EQ(written, 10U);
-  EXPECT_THAT(counts, testing::ElementsAre(990, 1000, 1000));
+  EXPECT_EQ(written, 5U);
+  EXPECT_THAT(counts, testing::ElementsAre(995, 1000, 1000));
   const auto is_written = [&](Level level, const char* text, const char* step) {
     return lines.admit(level, text, {.step = step}, now);
   };
@@ -33,6 +33,17 @@ TEST(RepeatedLines, AnOutageWritesOneLineForEachInterval) {
   now += RepeatedLines::interval;
   EXPECT_TRUE(lines.take_due(now).empty());
   EXPECT_TRUE(is_written(Level::warn, "attempt 1 of call c1: status 503", "Charge")) << "after a quiet interval";
+}
+
+TEST(RepeatedLines, TheContextOfAnSqlErrorMakesNoNewKind) {
+  RepeatedLines lines;
+  std::uint64_t written = 0;
+  for (int i = 0; i < 20; ++i)
+    for (const std::string context : {"", " while updating tuple (0,1)", " while locking tuple (0,2)"})
+      written += lines.admit(Level::warn, "PostgreSQL: ERROR:  lock timeout" + context, {}, {});
+  EXPECT_EQ(written, RepeatedLines::lines_in_full);
+  for (int i = 0; i < 20; ++i) static_cast<void>(lines.admit(Level::warn, "failed while reading", {}, {}));
+  EXPECT_TRUE(lines.admit(Level::warn, "failed while writing", {}, {}));
 }
 
 TEST(RepeatedLines, LinesThatAllDifferAreLimitedToo) {
@@ -55,9 +66,9 @@ TEST(RepeatedLines, LogWritesTheCountAtItsEndAndNeverCountsRecords) {
     return testing::internal::GetCapturedStderr();
   };
   const auto text = output(Level::info, Format::text);
-  EXPECT_EQ(std::ranges::count(text, '\n'), 31);
-  EXPECT_THAT(text, testing::EndsWith("shop: failure 50 (the last of 40 such lines)\n"));
-  EXPECT_THAT(output(Level::warn, Format::json), testing::EndsWith("\"text\":\"failure 50\",\"count\":40}\n"));
+  EXPECT_EQ(std::ranges::count(text, '\n'), 26);
+  EXPECT_THAT(text, testing::EndsWith("shop: failure 50 (the last of 45 such lines)\n"));
+  EXPECT_THAT(output(Level::warn, Format::json), testing::EndsWith("\"text\":\"failure 50\",\"count\":45}\n"));
   EXPECT_EQ(std::ranges::count(output(Level::debug, Format::text), '\n'), 70);
 }
 
