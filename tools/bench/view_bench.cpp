@@ -1,12 +1,12 @@
 #include "bench/view_bench.hpp"
 
 #include "bench/estate/estate.hpp"
+#include "bench/median_of_three.hpp"
 #include "core/text_file.hpp"
 #include "local_servers/embedded/child_process.hpp"
 
 #include <nlohmann/json.hpp>
 
-#include <cmath>
 #include <iomanip>
 #include <iostream>
 #include <sstream>
@@ -64,14 +64,11 @@ double time_graph(const std::filesystem::path& folder, const std::vector<std::st
     return static_cast<double>(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
            static_cast<double>(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6;
   };
-  constexpr int runs = 3;
-  double best = HUGE_VAL;
-  for (int run = 0; run < runs; ++run) {
+  return median_of_three([&] {
     const double before = used();
     run_graph(folder, arguments);
-    best = std::min(best, used() - before);
-  }
-  return best;
+    return used() - before;
+  });
 }
 
 /// The first group of the overview, and the first message between services with its sender.

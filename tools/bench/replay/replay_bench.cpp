@@ -1,4 +1,5 @@
 // Measures reading recorded events, each figure beside what nats.c or PostgreSQL alone take in the same run.
+#include "bench/median_of_three.hpp"
 #include "bench/process_memory.hpp"
 #include "core/envelope.hpp"
 #include "jetstream/jetstream_broker.hpp"
@@ -83,12 +84,6 @@ double time_to_fold(const traffic::Source& source, std::uint64_t sagas) {
   return spent;
 }
 
-/// The best of three: what else runs on the machine only ever makes it slower.
-template <class Measure>
-double best(Measure measure) {
-  return std::min({measure(), measure(), measure()});
-}
-
 Figure from_stream(std::uint64_t sagas) {
   embedded::TemporaryFolder folder;
   const embedded::NatsServer server({.folder = folder.path()});
@@ -109,8 +104,8 @@ Figure from_stream(std::uint64_t sagas) {
   traffic::Source source;
   source.nats.url = server.url();
   const auto events = static_cast<double>(sagas * events_a_saga);
-  const auto raw = best([&] { return raw_fetch(server.url(), sagas * events_a_saga); });
-  const auto ours = best([&] { return time_to_fold(source, sagas); });
+  const auto raw = median_of_three([&] { return raw_fetch(server.url(), sagas * events_a_saga); });
+  const auto ours = median_of_three([&] { return time_to_fold(source, sagas); });
   return {"stream read and folded", "events/s", events / ours, events / raw, 0.6};
 }
 
@@ -136,12 +131,12 @@ Figure from_event_store(std::uint64_t sagas) {
   traffic::Source source;
   source.database_url = url;
   const auto rows = static_cast<double>(sagas * events_a_saga);
-  const auto raw = best([&] {
+  const auto raw = median_of_three([&] {
     const auto copy = raw_copy(url);
     if (copy.rows != sagas * events_a_saga) throw std::runtime_error("the event store was not filled");
     return copy.seconds;
   });
-  const auto ours = best([&] { return time_to_fold(source, sagas); });
+  const auto ours = median_of_three([&] { return time_to_fold(source, sagas); });
   return {"event store read and folded", "events/s", rows / ours, rows / raw, 0.6};
 }
 
