@@ -1,6 +1,6 @@
 quadrille_tests(checker_tests IN tools_test
   SOURCES can_deploy_test.cpp cycles_test.cpp long_sagas_test.cpp mutation_test.cpp mutations.cpp output_test.cpp policy_test.cpp
-          rules_test.cpp saga_mutations.cpp sarif_test.cpp scale_test.cpp tool_test.cpp
+          races_test.cpp rules_test.cpp saga_mutations.cpp sarif_test.cpp scale_test.cpp tool_test.cpp
   DEPS quadrille::checker quadrille::embedded quadrille::estate quadrille::graph nlohmann_json::nlohmann_json)
 target_include_directories(checker_tests PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 if(QUADRILLE_PATCH)

@@ -70,10 +70,24 @@ void failure_beside_the_pivot(const Context& context, const SagaFlow& saga, Grap
   }
 }
 
+/// The steps from which a way can enter the saga without passing a step of another saga. The longest such way leads
+/// through a timer and its event.
+std::set<Graph::Node> steps_near(const SagaFlow& saga) {
+  constexpr int longest_way = 3;
+  const auto& graph = saga.graph();
+  std::set<Graph::Node> nodes(saga.saga().nodes.begin(), saga.saga().nodes.end());
+  nodes.insert(saga.saga().undone.begin(), saga.saga().undone.end());
+  for (int i = 0; i < longest_way; ++i)
+    for (const auto node : std::vector(nodes.begin(), nodes.end()))
+      nodes.insert(graph.before(node).begin(), graph.before(node).end());
+  std::erase_if(nodes, [&](Graph::Node node) { return !graph.is_step(node); });
+  return nodes;
+}
+
 /// QDR133 again: a command that undoes a saga under way, whatever its pivot has decided by then.
 void command_beside_the_pivot(const Context& context, const SagaFlow& saga, Graph::Node pivot) {
   const auto& graph = context.graph;
-  for (const auto node : graph.all_steps()) {
+  for (const auto node : steps_near(saga)) {
     const auto& narrowed = graph.step(node).sagas;
     if (graph.step(node).start != contract::Start::command || !graph.step(node).finishes.empty()) continue;
     const bool races =
