@@ -23,14 +23,14 @@ std::string without_numbers(std::string_view text) {
 }
 
 /// One lock timeout comes with several contexts, such as "while updating tuple" or "while locking tuple", or with none.
-std::string_view without_sql_context(std::string_view text) {
-  return text.substr(0, text.find(" while ", text.find("PostgreSQL: ")));
+std::string_view without_lock_context(std::string_view text) {
+  return text.substr(0, text.find(" while ", text.find("lock timeout while ")));
 }
 
 }  // namespace
 
 bool RepeatedLines::admit(Level level, std::string_view text, const Fields& fields, Time now) {
-  std::pair name(level, fields.step + "\n" + without_numbers(without_sql_context(text)));
+  std::pair name(level, fields.step + "\n" + without_numbers(without_lock_context(text)));
   if (kinds_.size() >= max_kinds && !kinds_.contains(name)) name.second.clear();
   auto& kind = kinds_.try_emplace(std::move(name), Kind{.due = now + interval}).first->second;
   if (++kind.written <= lines_in_full) return true;

@@ -124,7 +124,7 @@ TEST_F(SharedResources, WaitingForTheServiceObjectIsNoFailedAttempt) {
   EXPECT_TRUE(charged(2));
 }
 
-TEST_F(SharedResources, LockedRowIsNamedOnlyTenTimesForManySteps) {
+TEST_F(SharedResources, LockedRowIsNamedOnlyFiveTimesForManySteps) {
   start();
   sql("INSERT INTO quadrille.quantities (resource, total) VALUES ('stock', 1000)");
   pqxx::connection other(system_->owner_url("till"));

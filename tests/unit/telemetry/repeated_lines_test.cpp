@@ -35,15 +35,15 @@ TEST(RepeatedLines, AnOutageWritesOneLineForEachInterval) {
   EXPECT_TRUE(is_written(Level::warn, "attempt 1 of call c1: status 503", "Charge")) << "after a quiet interval";
 }
 
-TEST(RepeatedLines, TheContextOfAnSqlErrorMakesNoNewKind) {
+TEST(RepeatedLines, TheContextOfALockTimeoutMakesNoNewKind) {
   RepeatedLines lines;
   std::uint64_t written = 0;
   for (int i = 0; i < 20; ++i)
     for (const std::string context : {"", " while updating tuple (0,1)", " while locking tuple (0,2)"})
       written += lines.admit(Level::warn, "PostgreSQL: ERROR:  lock timeout" + context, {}, {});
   EXPECT_EQ(written, RepeatedLines::lines_in_full);
-  for (int i = 0; i < 20; ++i) static_cast<void>(lines.admit(Level::warn, "failed while reading", {}, {}));
-  EXPECT_TRUE(lines.admit(Level::warn, "failed while writing", {}, {}));
+  for (int i = 0; i < 20; ++i) static_cast<void>(lines.admit(Level::warn, "PostgreSQL: refused while frozen", {}, {}));
+  EXPECT_TRUE(lines.admit(Level::warn, "PostgreSQL: refused while audited", {}, {}));
 }
 
 TEST(RepeatedLines, LinesThatAllDifferAreLimitedToo) {
