@@ -31,7 +31,8 @@ bool accepts_connections(int port) {
 std::string tail(const std::filesystem::path& file, std::streamoff offset) {
   constexpr std::size_t shown = 15;
   std::ifstream input(file);
-  if (offset > 0) input.seekg(offset);
+  if (offset > 0 && input.seekg(0, std::ios::end).tellg() < offset) offset = 0;  // the file has been truncated
+  input.seekg(offset);
   std::deque<std::string> lines;
   for (std::string line; std::getline(input, line);) {
     lines.push_back(line);
