@@ -128,8 +128,8 @@ class ReleasedSystem : public ::testing::Test {
     start_with_settings(program, names, {{provider_variable, folder() / "provider"}});
   }
   void start_with_settings(const std::filesystem::path& program, const std::vector<std::string>& names,
-                           std::map<std::string, std::string> settings) {
-    std::vector<std::string> arguments{program, "--stop-timeout", "2s"};
+                           std::map<std::string, std::string> settings, std::vector<std::string> arguments = {}) {
+    arguments.insert(arguments.begin(), {program, "--stop-timeout", "2s"});
     for (const auto& name : names) {
       addresses_[name] = "127.0.0.1:" + std::to_string(embedded::free_port());
       arguments.push_back("--" + name + ".http=" + addresses_[name]);
@@ -197,13 +197,16 @@ class ReleasedSystem : public ::testing::Test {
     });
   }
 
-  void expect_saga_states(const std::string& tracker, const std::map<std::string, std::string>& ends) const {
+  /// `ignored_key` is that of a command outside of all sagas.
+  void expect_saga_states(const std::string& tracker, const std::map<std::string, std::string>& ends,
+                          const std::string& ignored_key = "") const {
     std::map<std::string, std::string> states;
     eventually([&] {
       const auto listed = tool({"saga", "list", "--tracker", tracker, "--format", "json"});
       if (listed.exit_code != 0) return false;
       const auto document = nlohmann::json::parse(listed.output);
       for (const auto& saga : document.at("sagas")) states[saga.at("key")] = saga.at("state");
+      states.erase(ignored_key);
       return states == ends;
     });
     EXPECT_EQ(states, ends) << log();
