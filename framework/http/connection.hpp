@@ -14,6 +14,7 @@
 #include <boost/beast/core.hpp>
 #include <boost/beast/http.hpp>
 #include <chrono>
+#include <future>
 #include <memory>
 #include <poll.h>
 #include <string>
@@ -62,11 +63,24 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
  private:
   static constexpr bool has_tls = !std::is_same_v<Stream, boost::asio::ip::tcp::socket>;
   static constexpr std::size_t small_head = 1024;  ///< part of the fixed cost of a connection
+  static constexpr std::size_t field_overhead = 128;  ///< the memory of a header or parameter, apart from its text
   using Parser = boost::beast::http::request_parser<boost::beast::http::string_body>;
   using Field = boost::beast::http::field;
 
   std::shared_ptr<Connection> self() { return this->shared_from_this(); }
   auto& socket() { return boost::beast::get_lowest_layer(stream_); }
+
+  static std::size_t memory_of(const auto& fields) {
+    std::size_t bytes = 0;
+    for (const auto& [name, value] : fields) bytes += field_overhead + name.size() + value.size();
+    return bytes;
+  }
+
+  /// Counts `bytes` while the client has to act, and also the buffer and the headers unless they are small.
+  void hold(std::size_t bytes) {
+    const auto input = buffer_.capacity() + memory_of(headers_);
+    site_.crowd.wait_for(*this, bytes + (input > 4 * small_head ? input : 0));
+  }
 
   /// What is under way then ends with an error, and the connection can still be answered.
   void wait_at_most(std::chrono::milliseconds time) {
@@ -75,6 +89,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     timer_.async_wait([weak = this->weak_from_this()](const Code& error) {
       const auto self = weak.lock();
       if (error || !self || self->timer_.expiry() > std::chrono::steady_clock::now()) return;
+      self->wait_at_most(std::chrono::milliseconds(100));  // a cancellation between two reads has no effect
       self->late_ = true;
       Code ignored;
       self->socket().cancel(ignored);
@@ -83,7 +98,6 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
 
   void await_request(std::chrono::milliseconds timeout) {
     if (site_.stopping) return;
-    parser_.reset();
     buffer_.shrink_to_fit();
     if (buffer_.size() > 0) return read_head();
     site_.crowd.wait_for(*this, 0);
@@ -99,19 +113,31 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     parser_->header_limit(site_.limits.largest_head);
     parser_->body_limit(site_.limits.largest_body);
     const std::string_view received(static_cast<const char*>(buffer_.data().data()), buffer_.size());
-    site_.crowd.wait_for(*this, received.find("\r\n\r\n") == std::string_view::npos ? site_.limits.largest_head : 0);
+    const bool is_complete = received.find("\r\n\r\n") != std::string_view::npos;
+    hold(is_complete ? 0 : site_.limits.largest_head + field_overhead * std::ranges::count(received, '\n'));
     wait_at_most(site_.limits.longest_wait);
-    boost::beast::http::async_read_header(stream_, buffer_, *parser_, [self = self()](const Code& error, std::size_t size) {
+    boost::beast::http::async_read_header(stream_, buffer_, *parser_, [self = self()](const Code& error, std::size_t) {
       if (error) return self->not_read(error);
       if (self->hides_its_end())
         return self->refuse(
             problem(400, "Transfer-Encoding not supported", "Only Transfer-Encoding: chunked is supported."));
-      const auto body =
-          self->parser_->content_length().value_or(self->parser_->chunked() ? self->site_.limits.largest_body : 0);
-      self->site_.crowd.wait_for(*self, body + (size > small_head ? size : 0));
-      if (boost::beast::iequals(self->parser_->get()[Field::expect], "100-continue")) return self->ask_for_body();
-      self->read_body();
+      self->take_head();
     });
+  }
+
+  /// Beast adds trailers to the headers, where they could pass for those that only a proxy may set.
+  void take_head() {
+    auto& head = parser_->get();
+    last_ = !head.keep_alive();
+    const bool expects_continue = boost::beast::iequals(head[Field::expect], "100-continue");
+    for (const auto& header : head) {
+      auto& value = headers_[lower_case(std::string(header.name_string()))];
+      value += (value.empty() ? "" : ", ") + std::string(header.value());
+    }
+    head.clear();
+    hold(parser_->content_length().value_or(parser_->chunked() ? site_.limits.largest_body + buffer_.max_size() : 0));
+    if (expects_continue) return ask_for_body();
+    read_body();
   }
 
   /// Beast takes a body in an encoding that it does not know for the next request. What stands before this server may
@@ -144,10 +170,11 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     using boost::beast::http::error::body_limit;
     using boost::beast::http::error::header_limit;
     const bool begun = parser_->got_some() || buffer_.size() > 0;
-    if (error == header_limit)
+    if (error == header_limit || error == boost::beast::http::error::buffer_overflow)
       return refuse(
           problem(431, "Request headers too large",
-                  "The URL and headers are limited to " + std::to_string(site_.limits.largest_head) + " bytes."));
+                  "The URL and headers are limited to " + std::to_string(site_.limits.largest_head) +
+                      " bytes, and so are the trailers and the first line of each chunk."));
     if (error == body_limit)
       return refuse(problem(413, "Request body too large",
                             "The body is limited to " + std::to_string(site_.limits.largest_body) + " bytes."));
@@ -168,14 +195,11 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
 
   void serve() {
     auto& from = parser_->get();
-    last_ = !from.keep_alive();
+    from.clear();  // the trailers
     Request request;
     request.method = std::string(from.method_string());
     request.peer = peer_;
-    for (const auto& header : from) {
-      auto& value = request.headers[lower_case(std::string(header.name_string()))];
-      value += (value.empty() ? "" : ", ") + std::string(header.value());
-    }
+    request.headers = std::exchange(headers_, {});
     request.body = std::move(from.body());
     Response refusal;
     request.arrived = std::chrono::steady_clock::now();
@@ -199,7 +223,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     try {
       auto refused = site.guard ? site.guard(request) : std::nullopt;
       return refused ? std::move(*refused) : route.handler(request);
-    } catch (const std::exception&) {  // not even what handlers do about errors has worked: no memory, most likely
+    } catch (...) {  // not even what handlers do about errors has worked: no memory, most likely
       return problem(500, "Internal server error", "The cause is unknown.");
     }
   }
@@ -224,8 +248,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
   void enqueue(const Route& route, Request request) {
     using Turn = RequestQueue::Turn;
     const auto deadline = request.arrived + site_.limits.max_queue_time;
-    auto bytes = request.body.size();
-    for (const auto& [name, value] : request.headers) bytes += name.size() + value.size();
+    const auto bytes = request.body.size() + request.path.size() + memory_of(request.headers) + memory_of(request.query);
     const auto has_left = std::bind_front(is_abandoned, socket().native_handle(), request.arrived);
     request.is_abandoned = has_left;
     auto finish = [self = self(), guard = boost::asio::make_work_guard(site_.io), &route,
@@ -263,7 +286,8 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     fill_head(*answer_, static_cast<unsigned>(response.status), response.content_type, response.headers);
     if (response.status != 304) answer_->content_length(response.body.size());
     if (parser_->get().method() != boost::beast::http::verb::head) answer_->body() = std::move(response.body);
-    site_.crowd.wait_for(*this, answer_->body().size());
+    parser_.reset();
+    hold(answer_->body().size());
     wait_at_most(site_.limits.longest_wait);
     boost::beast::http::async_write(stream_, *answer_, [self = self()](const Code& error, std::size_t) {
       self->answer_.reset();
@@ -292,23 +316,28 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     });
   }
 
+  /// Runs `work` in a worker, and then `use` with its result in the connection's thread, which also gets its exception.
+  void in_worker(auto work, auto use) {
+    site_.pool.post([self = self(), guard = boost::asio::make_work_guard(site_.io), work, use]() mutable {
+      auto result = std::async(std::launch::deferred, std::move(work));
+      result.wait();
+      boost::asio::post(guard.get_executor(),
+                        [self = std::move(self), use, result = std::move(result)]() mutable { use(result.get()); });
+    });
+  }
+
   void begin_stream(const Route& route, Request request) {
     ++site_.streams;
     streaming_ = std::shared_ptr<void>(nullptr, [&site = site_](void*) { --site.streams; });
-    site_.pool.post([self = self(), guard = boost::asio::make_work_guard(site_.io), &route,
-                                    request = std::move(request)]() mutable {
-      auto& site = self->site_;
-      auto refused = site.guard ? site.guard(request) : std::nullopt;
-      auto next = refused ? std::function<std::string()>() : route.chunks(request);
-      boost::asio::post(
-          site.io, [self = std::move(self), &route, refused = std::move(refused), next = std::move(next)]() mutable {
-            if (refused) {
-              self->streaming_.reset();
-              return self->write(std::move(*refused));
-            }
-            self->next_ = std::move(next);
-            self->write_stream_head(route);
-          });
+    const auto open = [this, &route, request = std::move(request)] {
+      auto refused = site_.guard ? site_.guard(request) : std::nullopt;
+      if (!refused) next_ = route.chunks(request);
+      return refused;
+    };
+    in_worker(open, [this, &route](std::optional<Response> refused) {
+      if (!refused) return write_stream_head(route);
+      streaming_.reset();
+      write(std::move(*refused));
     });
   }
 
@@ -328,17 +357,11 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
     timer_.cancel();
     site_.crowd.work_for(*this);
     if (site_.stopping) return;
-    site_.pool.post([self = self(), guard = boost::asio::make_work_guard(site_.io)]() mutable {
-      auto& io = self->site_.io;
-      auto piece = self->next_();
-      boost::asio::post(io, [self = std::move(self), piece = std::move(piece)]() mutable {
-        if (piece.empty()) return self->next_piece();
-        self->write_piece(std::move(piece));
-      });
-    });
+    in_worker(std::ref(next_), [this](std::string piece) { write_piece(std::move(piece)); });
   }
 
   void write_piece(std::string piece) {
+    if (piece.empty()) return next_piece();
     piece_ = std::move(piece);
     site_.crowd.wait_for(*this, piece_.size());
     wait_at_most(site_.limits.longest_wait);
@@ -352,7 +375,8 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
   Stream stream_;
   boost::asio::steady_timer timer_;
   const std::string peer_;
-  boost::beast::flat_buffer buffer_;
+  boost::beast::flat_buffer buffer_{site_.limits.largest_head};  ///< Beast has no limit for trailers and chunk lines
+  std::map<std::string, std::string> headers_;
   std::optional<Parser> parser_;
   std::optional<boost::beast::http::response<boost::beast::http::string_body>> answer_;
   bool late_ = false;  ///< the time was over before what was under way

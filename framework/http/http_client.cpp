@@ -94,9 +94,10 @@ class PostClient::Connection {
   template <class Stream>
   Reply round_trip(Stream& stream, const Post& request, const Expired& expired) {
     constexpr std::uint64_t max_body = 4U << 20U;
+    constexpr std::size_t max_buffered = 64U << 10U;  // Beast has no limit for trailers and chunk lines
     wire::async_write(stream, request, Handler{error_});
     wait(expired);
-    for (boost::beast::flat_buffer buffer;;) {
+    for (boost::beast::flat_buffer buffer(max_buffered);;) {
       wire::response_parser<wire::string_body> parser;
       parser.body_limit(max_body);
       wire::async_read_header(stream, buffer, parser, Handler{error_});

@@ -76,12 +76,23 @@ struct HttpServer::Impl {
     site.routes.add(std::move(route));
   }
 
+  /// An exception destroys the handler that it leaves, and with it the connection that this handler has kept alive.
+  void contain_errors(const std::function<void()>& work) const try {
+    work();
+  } catch (const std::exception& error) {
+    on_error(std::string("an HTTP connection was closed after an error: ") + error.what());
+  } catch (...) {
+    on_error("an HTTP connection was closed after an exception of an unknown type");
+  }
+
   void accept() {
     acceptor.async_accept([this](const Code& error, tcp::socket socket) {
       if (!acceptor.is_open()) return;
       if (error) return accept_later();
-      begin(std::move(socket));
-      accept_backlog();
+      contain_errors([&] {
+        begin(std::move(socket));
+        accept_backlog();
+      });
       accept();
     });
   }
@@ -120,6 +131,7 @@ struct HttpServer::Impl {
   }
 
   std::optional<Reloaded<asio::ssl::context>> context;
+  std::function<void(const std::string&)> on_error = [](const std::string&) {};
   Site site;
   tcp::acceptor acceptor{site.io};
   asio::steady_timer pause{site.io};
@@ -135,6 +147,8 @@ void HttpServer::always(const std::map<std::string, std::string>& headers) { imp
 void HttpServer::guard(Guard guard) { impl_->site.guard = std::move(guard); }
 
 void HttpServer::on_overload(std::function<void(const Route&)> observer) { impl_->site.on_overload = std::move(observer); }
+
+void HttpServer::on_error(std::function<void(const std::string&)> observer) { impl_->on_error = std::move(observer); }
 
 void HttpServer::get(const std::string& path, Handler handler, const Queue& queue) {
   impl_->add({.method = "GET", .path = path, .handler = std::move(handler)}, queue);
@@ -190,7 +204,9 @@ int HttpServer::start(const std::string& address, const std::string& setting) {
                 error.code() == asio::error::access_denied ? ReasonClass::configuration : ReasonClass::technical);
   }
   impl_->accept();
-  impl_->thread = std::thread([this] { impl_->site.io.run(); });
+  impl_->thread = std::thread([this] {
+    while (!impl_->site.io.stopped()) impl_->contain_errors([this] { impl_->site.io.run(); });
+  });
   return acceptor.local_endpoint().port();
 }
 

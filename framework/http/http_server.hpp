@@ -29,9 +29,9 @@ struct Queue {
   std::size_t workers = 0;  ///< 0: Limits::workers
 };
 
-/// A small HTTP/1.1 server over Boost.Beast. Handlers run in its worker threads and may not throw. What it refuses
-/// itself has a problem body that names the limit (limits.hpp). A slow or silent client holds no thread, and goes where
-/// others need its place.
+/// A small HTTP/1.1 server over Boost.Beast. Handlers run in its worker threads; one that throws gives 500. What it
+/// refuses itself has a problem body that names the limit (limits.hpp). A slow or silent client holds no thread, and
+/// goes where others need its place.
 class HttpServer {
  public:
   using Handler = http::Handler;
@@ -51,6 +51,8 @@ class HttpServer {
 
   /// Called for each request that a queue refuses. It runs on the thread that serves all connections.
   void on_overload(std::function<void(const Route&)> observer);
+  /// Called on the same thread, with a line for the log, when an exception has ended a connection.
+  void on_error(std::function<void(const std::string&)> observer);
 
   /// Routes that name the same queue share its workers.
   void get(const std::string& path, Handler handler, const Queue& queue = {});

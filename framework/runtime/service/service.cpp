@@ -55,6 +55,7 @@ void Service::follow_layout(Broker& broker) {
 }
 
 void Service::open_servers() {
+  const auto warn = [&log = loops_->engine().context().log](const std::string& error) { log.warn(error); };
   if (!settings_.http.empty()) {
     http_.emplace(http::Tls{}, http::Limits{.requests_per_second = settings_.http_rate});
     http_->on_overload([&context = loops_->engine().context()](const http::Route& route) {
@@ -62,12 +63,14 @@ void Service::open_servers() {
       context.instruments.metrics.add(telemetry::Counter::requests_refused, {name});
       context.log.warn("overloaded: a request for " + name + " was refused with 503");
     });
+    http_->on_error(warn);
     edge_->serve(*http_);
     vitals_->serve(*http_);
     metrics_port_ = http_port_ = http_->start(settings_.http, "http");
     if (settings_.metrics_listen.empty()) return;
   }
   metrics_.emplace();
+  metrics_->on_error(warn);
   vitals_->serve(*metrics_);
   const auto address = settings_.metrics_listen.empty() ? "127.0.0.1:0" : settings_.metrics_listen;
   metrics_port_ = metrics_->start(address, "metrics-listen");

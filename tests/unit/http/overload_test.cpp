@@ -71,7 +71,7 @@ TEST(HttpOverload, SurplusGets503WhileAllWorkersAreBlocked) {
 
 TEST(HttpOverload, QueueIsLimitedInRequestsAndBytes) {
   for (const auto& limits :
-       {Limits{.max_queue_time = never, .max_queued = 2}, Limits{.most_bytes = 8 * 2500, .max_queue_time = never}}) {
+       {Limits{.max_queue_time = never, .max_queued = 2}, Limits{.most_bytes = 8 * 3000, .max_queue_time = never}}) {
     BlockedServer server(limits);
     server.block("POST /work");
     for (int i = 0; i < 7; ++i) server.send("POST /work", std::string(1000, 'x'));

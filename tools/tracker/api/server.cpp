@@ -55,6 +55,7 @@ Server::Server(Engine& engine, View& view, Inquiries& inquiries, Acts& acts, con
       access_(settings.address, settings.tls, settings.tokens),
       http_(settings.tls) {
   access_.check_start();
+  if (settings.tls.warn) http_.on_error(settings.tls.warn);
   http_.guard([this](const Request& request) { return access_.refused(request); });
   route_console(http_);
   route_reads();
