@@ -18,11 +18,13 @@ constexpr std::chrono::milliseconds connect_timeout = std::chrono::seconds(5);
 /// Many servers close an idle connection after five seconds. A request that meets that close has an unknown result.
 constexpr long max_idle_seconds = 4;
 constexpr std::size_t max_idle_connections = 64;
+constexpr std::size_t max_header_bytes = 300U << 10U;
 
 struct Transfer {
   bool may_resend = false;
   bool is_resend = false;
   std::size_t max_body_bytes = 0;
+  std::size_t header_bytes = 0;
   Exchange exchange{};
 };
 
@@ -41,6 +43,14 @@ std::size_t receive_body(char* bytes, std::size_t /*size*/, std::size_t count, v
   if (transfer.exchange.is_oversized) return 0;
   transfer.exchange.body.append(bytes, count);
   return count;
+}
+
+/// libcurl stores all headers and trailers, and not every version limits them. A short one also takes memory and time.
+std::size_t count_header(char* /*bytes*/, std::size_t /*size*/, std::size_t count, void* data) {
+  constexpr std::size_t min_cost = 128;
+  auto& total = static_cast<Transfer*>(data)->header_bytes;
+  total += std::max(count, min_cost);
+  return total > max_header_bytes ? 0 : count;
 }
 
 /// A repeated header keeps its first value.
@@ -166,6 +176,8 @@ Exchange Connections::send(const Target& target, const Request& request, const H
   set_option(handle, CURLOPT_HTTPHEADER, list.get());
   set_option(handle, CURLOPT_PREREQFUNCTION, before_sending);
   set_option(handle, CURLOPT_PREREQDATA, &transfer);
+  set_option(handle, CURLOPT_HEADERFUNCTION, count_header);
+  set_option(handle, CURLOPT_HEADERDATA, &transfer);
   set_option(handle, CURLOPT_WRITEFUNCTION, receive_body);
   set_option(handle, CURLOPT_WRITEDATA, &transfer);
   if (request.method != "GET") {
@@ -183,6 +195,8 @@ Exchange Connections::send(const Target& target, const Request& request, const H
   // libcurl's detailed messages are not used, because they can quote the URL and the response.
   if (exchange.is_oversized)
     exchange.failure = "the response has more than " + std::to_string(target.max_body_bytes) + " bytes";
+  else if (transfer.header_bytes > max_header_bytes)
+    exchange.failure = "the headers or trailers of the response are too large";
   else if (transfer.is_resend || (result == CURLE_COULDNT_CONNECT && exchange.may_have_arrived))
     exchange.failure = "the connection was closed";
   else if (result != CURLE_OK)

@@ -17,6 +17,15 @@ using ::testing::StartsWith;
 
 constexpr const char* decline_body = R"({"error":{"code":"card_declined","message":"Ada has no funds"}})";
 
+TEST_F(ProviderClient, EndlessHeadersOrTrailersLeaveTheResultUnknown) {
+  std::string fields;
+  while (fields.size() < 200'000) fields += "X-Note: a\r\n";
+  const std::string chunks = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n";
+  EXPECT_EQ(charge({chunks + "X-Note: a\r\n\r\n"}), "done");
+  EXPECT_THAT(charge({chunks + fields + "\r\n"}), ::testing::StartsWith("unknown"));
+  EXPECT_THAT(charge(MockProvider::reply(200, "{}", fields)), ::testing::StartsWith("unknown"));
+}
+
 TEST_F(ProviderClient, AStatusSaysWhetherTheCallWasApplied) {
   const std::map<std::string, std::vector<int>> statuses{{"done", {200, 201, 202}},
                                                          {"park|", {301, 307, 308, 400, 403, 404, 422}},
