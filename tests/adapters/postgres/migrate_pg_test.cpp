@@ -1,4 +1,5 @@
 #include "migrate/migrate.hpp"
+#include "migrate/migration_file.hpp"
 #include "quadrille/error.hpp"
 #include "support/temporary_database.hpp"
 
@@ -92,6 +93,25 @@ TEST_F(Migrate, RunsOnlyTheUpPartOfOtherTools) {
   const auto tables = pqxx::nontransaction(connection).exec(
       "SELECT string_agg(tablename, '' ORDER BY tablename) FROM pg_tables WHERE schemaname = 'public'");
   EXPECT_STREQ(tables[0][0].c_str(), "abcdef");
+}
+
+TEST_F(Migrate, CommentThatResemblesAMarkerCutsNothingOff) {
+  const auto runs_last_statement = [&](const std::string& start) {
+    write("payment/1.sql", start + "\nSELECT 'last';");
+    return migrate::read_migration(folder_.path() / "payment/1.sql").sql.find("'last'") != std::string::npos;
+  };
+  for (const auto* start :
+       {"--! Undo records", "--! Undo", "--! Down", "--!down payments", "-- migrate: down payments", "-- migrate:undo",
+        "-- migrate:down-payments", "-- //@down", "--! Up to ten rows\n-- down", "--! Ups and downs\n--! Downs follow",
+        "-- +goose Up\n-- down", "CREATE TABLE votes (\n-- up\na int,\n-- down\nb int);",
+        "DO $$ BEGIN\n  PERFORM 1;\n  -- up\n  PERFORM 2;\n  -- down\nEND $$;", "/*\n-- migrate:down\n*/",
+        "SELECT '\n-- +goose Down\n';", "SELECT $a$ $$\n-- +goose Down\n$a$;"})
+    EXPECT_TRUE(runs_last_statement(start)) << start;
+  for (const auto* start :
+       {"-- !Ups\n-- !Downs", "--! Up\n--! Down", "-- //@UNDO", "--//@UNDO the table", "-- +migrate Down notransaction",
+        "-- migrate:up\nSELECT 1\n-- migrate:down transaction:false", "-- migrate: down", "-- +goose Down\n-- up",
+        "/* Ada's */\nSET lock_timeout = 1; -- it's short\n-- Up\nSELECT E'\\'', '\\', 1 AS a$b$\n-- Down"})
+    EXPECT_FALSE(runs_last_statement(start)) << start;
 }
 
 TEST_F(Migrate, AppliesWhatIsMissingOnceAndInOrder) {
