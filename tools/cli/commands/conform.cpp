@@ -30,8 +30,8 @@ struct ConformOptions {
 std::set<std::string> fingerprints(const checker::Contracts& contracts) {
   std::set<std::string> known;
   for (const auto& participant : contracts.reading().model.participants)
-    if (!participant.external)
-      known.insert(contract::fingerprint(*contracts.pool().FindServiceByName(participant.service)));
+    if (const auto* service = contracts.pool().FindServiceByName(participant.service); !participant.external)
+      known.insert({contract::fingerprint(*service), contract::legacy_fingerprint(*service)});
   return known;
 }
 
