@@ -102,9 +102,9 @@ class FieldFlow {
         repair = "rename " + title(unused) + " to " + std::string(field_.name());
     add(field_, "nothing fills " + title(field_) + when, repair + ", or mark it optional and set it in begin",
         writers_);
-    const bool expects_code = field_.has_presence() || field_.is_repeated();
+    hazards_.back().expects_code = field_.has_presence() || field_.is_repeated();
     // Code for another field must not hide a misspelled name.
-    if (!expects_code)
+    if (!hazards_.back().expects_code)
       std::erase_if(hazards_.back().functions, [](const auto& name) { return !name.starts_with("command_"); });
   }
 

@@ -11,6 +11,7 @@ struct DataHazard {
   std::string field;  ///< full name
   Fault fault;
   std::vector<std::string> functions;  ///< of the orchestrator; overriding one of them removes the hazard
+  bool expects_code = false;           ///< the contract shows that the author may fill the field by code
 };
 
 /// Empty for an orchestrator whose base class copies nothing into its data.

@@ -9,6 +9,10 @@ quadrille_tests(source_compatibility_tests IN unit_test
   SOURCES returned_structs_test.cpp sql_type_test.cpp
   DEPS quadrille::testing)
 
+quadrille_tests(contract_compatibility_tests IN tools_test
+  SOURCES contracts_test.cpp
+  DEPS quadrille::embedded nlohmann_json::nlohmann_json)
+
 # tests/campaigns/rolling-upgrade runs it, after it has built the old programs.
 quadrille_program(rolling-upgrade SOURCES card_upgrade.cpp rolling_upgrade_main.cpp
   DEPS quadrille::places quadrille::shop_load quadrille::test_support nlohmann_json::nlohmann_json QuadrilleDep::httplib QuadrilleDep::pqxx)

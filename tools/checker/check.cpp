@@ -35,7 +35,8 @@ std::vector<Finding> apply_rules(const Graph& graph, const std::vector<SagaView>
                           check_configuration, check_care,        check_waits,  check_gathers,    check_late_steps})
     rule(context);
   if (types != nullptr)
-    for (const auto rule : {check_references, check_saga_data, check_keys, check_reminders}) rule(context, *types);
+    for (const auto rule : {check_references, check_saga_data, check_keys, check_reminders})
+      rule(context.in_edition(1), *types);
   std::ranges::stable_sort(findings, {}, [](const Finding& finding) {
     return std::tie(finding.location.file, finding.location.line, finding.location.column, finding.code,
                     finding.message);

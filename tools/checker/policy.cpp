@@ -133,6 +133,8 @@ Policy::Policy(const std::filesystem::path& file) : content_(std::make_unique<Co
 
 void Policy::apply(std::vector<Finding>& findings, year_month_day today) const {
   for (auto& finding : findings)
+    if (finding.edition > content_->policy.edition()) finding.severity = Severity::note;
+  for (auto& finding : findings)
     for (const auto& rule : content_->policy.rule())
       if (rule.code() == finding.code && (rule.saga().empty() || rule.saga() == finding.saga))
         finding.severity = to_severity(rule.severity());

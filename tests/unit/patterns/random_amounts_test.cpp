@@ -176,7 +176,8 @@ const pb::FileDescriptor& checked_contract(Trial& trial) {
   const quadrille::embedded::TemporaryFolder folder;
   std::ofstream(folder.path() / "amounts.proto") << trial.design.text;
   const Contracts contracts({folder.path()}, {});
-  for (const auto& finding : check(contracts)) EXPECT_EQ(finding.severity, Severity::note) << finding.message;
+  for (const auto& finding : check(contracts))
+    EXPECT_TRUE(finding.severity == Severity::note || (trial.is_older && finding.code == "QDR185")) << finding.message;
   pb::FileDescriptorProto completed;
   contracts.pool().FindFileByName("amounts.proto")->CopyTo(&completed);
   trial.factory.SetDelegateToGeneratedFactory(true);

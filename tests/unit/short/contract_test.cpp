@@ -112,6 +112,7 @@ TEST(Hints, LeadToASoundDesign) {
        "message Dropped { string booking_id = 1; } message Cause { oneof of { SoldOut sold = 1; SeatsFreed freed = 2; "
        "} }"}};
   const embedded::TemporaryFolder folder;
+  std::ofstream(folder.path() / "quadrille-policy.textproto") << "edition: 1";
   for (const auto& [file, edits] : walks) {
     auto text = content(root() / "services" / file) + (further.contains(file) ? further.at(file) : "");
     for (const auto& [before, after, report] : edits) {

@@ -11,7 +11,7 @@ namespace {
 
 struct Slip {
   std::string right, wrong, hint;
-  bool is_note = false;  ///< A correct program can have this contract, so `--strict` accepts it.
+  bool is_note = false;  ///< A correct program can have this contract, so only a policy makes it fail.
 };
 
 void expect_hints(const std::string& contract, const std::vector<Slip>& slips) {
@@ -25,6 +25,8 @@ void expect_hints(const std::string& contract, const std::vector<Slip>& slips) {
     const auto answer = check(std::string(contract).replace(contract.find(right), right.size(), wrong));
     EXPECT_EQ(answer.exit_code == 0, is_note) << right << "\n" << answer.output;
     EXPECT_THAT(answer.output, ::testing::HasSubstr("hint: " + hint));
+    const auto policy = root() / "tools/scaffold/templates/project/contracts/quadrille-policy.textproto";
+    EXPECT_NE(tool({"check", "--strict", folder.path(), "--policy", policy}).exit_code, 0) << right;
   }
 }
 
@@ -84,7 +86,7 @@ TEST(Slips, ThatWouldStallASagaOrLoseARefundAreReported) {
   expect_hints(content(root() / "tests/unit/short/seating.proto"),
                {{"Timer) returns (Gone)", "Timer) returns (Freed)",
                  "make Expire an OBSERVER if it only reminds, or let it return a failure"},
-                {R"({ releases: "seat" })", R"({ releases: "seat", settles: "Expire" })", "remove the settles"},
+                {R"({ releases: "seat" })", R"({ releases: "seat", settles: "Expire" })", "remove the settles", true},
                 {"message FreeSeat {", "message FreeSeat { uint32 score = 3;", "remove it from the command", true}});
 }
 
@@ -111,7 +113,7 @@ TEST(Slips, ThatKeepATimeoutFromAnExternalPivotAreReported) {
   add("message PaymentCharged {", R"(option (quadrille.v1.event).publish_to = "s.in.{Event}";)");
   add("returns (OrderCompleted)", R"({ option (quadrille.v1.step).continues = "OrderPlaced"; })");
   add("returns (PaymentRefunded)", R"({ option (quadrille.v1.step).continues = "PaymentCharged"; })");
-  expect_hints(contract, {{"s.in.>", "s.in.PaymentCharged", R"(add the filter "s.in.OrderExpired")"},
+  expect_hints(contract, {{"s.in.>", "s.in.PaymentCharged", R"(add the filter "s.in.OrderExpired")", true},
                           {consumer, "", "let an event with publish_to trigger Ship, and declare the consumer"}});
 }
 

@@ -200,7 +200,7 @@ void check_late_steps(const Context& context) {
     if (std::ranges::any_of(saga.saga().nodes, [&](auto node) { return broken.contains(graph.full_name(node)); }))
       continue;
     for (const auto node : saga.steps())
-      if (has_effect(graph.step(node))) effect_beside_an_end(context, saga, node, reported);
+      if (has_effect(graph.step(node))) effect_beside_an_end(context.in_edition(1), saga, node, reported);
   }
 }
 

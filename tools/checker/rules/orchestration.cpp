@@ -21,6 +21,7 @@ void add(const Context& context, const std::string& code, const contract::Locati
                               {},
                               {participant + (step.empty() ? "" : "." + step)},
                               ""});
+  context.findings.back().edition = context.edition;
 }
 
 /// QDR135, QDR136, QDR137, QDR138
@@ -52,14 +53,14 @@ void reply_after_a_wait(const Context& context, const contract::Participant& con
       warn(other.location, waiting.full_name() + " still waits after " + other.name + " has cancelled its step", "add settles: \"" + waiting.name + "\" to " + other.name);
 }
 
-/// QDR139: the saga would go on after a refusal that lacks its mark. This is a note, because a name proves nothing.
+/// QDR139: the saga would go on after a refusal that lacks its mark.
 void unmarked_refusal(const Context& context, const contract::Participant& conductor, const contract::OrchestratedStep& step) {
   if (step.ok.size() < 2 || !step.no.empty() || step.kind == v1::RETRIABLE || step.kind == v1::COMPENSATION) return;
   for (const auto& reply : step.ok)
     for (const auto* ending : {"Declined", "Denied", "Failed", "Refused", "Rejected"})
       if (const auto& event = context.graph.model().events.at(reply); reply.ends_with(ending))
         add(context, "QDR139", event.location, "the saga goes on after " + event.short_name + " as after a success",
-            "if it is a refusal, add `option (quadrille.v1.event).failure = true;` to " + event.short_name, conductor.name, step.name, Severity::note);
+            "if it is a refusal, add `option (quadrille.v1.event).failure = true;` to " + event.short_name, conductor.name, step.name, Severity::warning);
 }
 
 /// QDR139: the participant takes the command, for what the saga takes it, and with the answers that it waits for.
@@ -100,9 +101,9 @@ void answered_otherwise(const Context& context, const contract::Participant& con
           "let the rpc return what the step of " + step.participant + " returns", conductor.name, step.name);
   for (const auto& name : emitted)
     if (const auto& event = context.graph.model().events.at(name); event.failure && context.graph.next(context.graph.event_node(name)).empty())
-      add(context, "QDR139", step.location, step.name + " does not take " + event.short_name + " as a reply, and would wait for its timeout",
+      add(context.in_edition(1), "QDR139", step.location, step.name + " does not take " + event.short_name + " as a reply, and would wait for its timeout",
           "add or_fails: \"" + event.short_name + "\" to " + step.name, conductor.name, step.name, Severity::warning);
-  unmarked_refusal(context, conductor, step);
+  unmarked_refusal(context.in_edition(1), conductor, step);
 }
 
 }  // namespace
@@ -119,12 +120,12 @@ void check_saga_data(const Context& context, const google::protobuf::DescriptorP
   for (const auto& participant : context.graph.model().participants) {
     const auto* service = types.FindServiceByName(participant.service);
     if (!participant.orchestration || service == nullptr) continue;
-    for (auto& [field, fault, functions] : contract::data_hazards(*service, *participant.orchestration)) {
+    for (auto& [field, fault, functions, expects_code] : contract::data_hazards(*service, *participant.orchestration)) {
       // The model names files as the caller does.
       if (const auto& path = participant.location.file; path.ends_with(service->file()->name()))
         fault.location.file.insert(0, path, 0, path.size() - service->file()->name().size());
-      // Only the compiler sees whether the program's code sets the field.
-      context.findings.push_back({"QDR185", Severity::note, fault.location, fault.what, fault.repair, {}, {field}, ""});
+      const auto severity = expects_code ? Severity::note : Severity::warning;
+      context.findings.push_back({"QDR185", severity, fault.location, fault.what, fault.repair, {}, {field}, "", "", context.edition});
     }
   }
 }

@@ -88,7 +88,7 @@ std::vector<checker::Finding> judge(const CheckOptions& options, const contract:
     append(findings, evolution::order_findings(mixed, model));
   }
   if (reading.faults.empty()) look_at_servers(options, model, findings);
-  if (!options.policy.empty()) checker::Policy(options.policy).apply(findings, today());
+  (options.policy.empty() ? checker::Policy() : checker::Policy(options.policy)).apply(findings, today());
   if (!options.baseline.empty()) checker::Baseline(options.baseline).apply(findings);
   return findings;
 }
@@ -142,6 +142,16 @@ std::string report(const CheckOptions& options, const contract::Model& model, bo
   }
   return checker::as_text(findings, options.output.empty() && colour_on_output()) +
          (options.metrics ? metrics_text(model) : "") + summary(size_text(model, from_asyncapi), findings, failed);
+}
+
+/// The first policy in a folder of the contracts, or beside one of their files. Empty if there is none.
+std::filesystem::path default_policy(const std::vector<std::filesystem::path>& contracts) {
+  std::error_code ignored;
+  for (const auto& path : contracts) {
+    auto file = (is_directory(path, ignored) ? path : path.parent_path()) / "quadrille-policy.textproto";
+    if (exists(file, ignored)) return file;
+  }
+  return {};
 }
 
 int run(const CheckOptions& options) {
@@ -227,7 +237,9 @@ void add_check(CLI::App& app, int& exit_code) {
   command->add_option(
       "--database-url", options->database_url,
       "Also check the settings of this PostgreSQL server (libpq connection string; password in PGPASSWORD)");
-  command->add_option("--policy", options->policy, "File with custom severities and waivers (textproto)")
+  command
+      ->add_option("--policy", options->policy,
+                   "File with severities and waivers; default: quadrille-policy.textproto beside the contracts")
       ->check(CLI::ExistingFile);
   command->add_option("--baseline", options->baseline, "File with known findings to ignore")->check(CLI::ExistingFile);
   command->add_option("--write-baseline", options->write_baseline, "Write the current findings to this baseline file");
@@ -235,6 +247,7 @@ void add_check(CLI::App& app, int& exit_code) {
     infer_format(*command, options->output, {{".json", "json"}, {".sarif", "sarif"}, {".xml", "junit"}},
                  options->format);
     options->contracts.default_to_project();
+    if (options->policy.empty()) options->policy = default_policy(options->contracts.paths);
     exit_code = run(*options);
   });
 }
