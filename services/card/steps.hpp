@@ -65,9 +65,11 @@ struct Payment : steps::Payment {
   }
 
   FinishChargeResult finish_charge(const PaymentNotice& notice, Step& step, const State& state) override {
-    if (notice.status() == "succeeded")
-      return book(quadrille::from<PaymentPending>(state.last<PaymentPending>(), notice), step);
-    if (notice.status() == "failed") return step.refuse<PaymentDeclined>("the payment failed");
+    auto payment = quadrille::from<PaymentPending>(state.last<PaymentPending>(), notice);
+    // A payment that was declined at once has never been pending, and may still be paid.
+    if (!state.has<PaymentPending>()) payment.set_cents(state.last<PaymentDeclined>().cents());
+    if (notice.status() == "succeeded") return book(payment, step);
+    if (notice.status() == "failed") return step.refuse<PaymentDeclined>("the payment failed", payment);
     return step.already_recorded();  // the wait goes on
   }
 

@@ -76,6 +76,15 @@ TEST_F(CardSaga, RefundsAPaymentThatArrivesAfterACancellation) {
   EXPECT_EQ(system.sql("order", "SELECT reason FROM orders"), Rows{{"too slow"}});
 }
 
+TEST_F(CardSaga, BooksAndRefundsAPaymentThatArrivesAfterItsDecline) {
+  FakeProvider bank;
+  bank.responds("/charges", {.status = 402, .body = R"({"error": {"charge": "ch_1"}})"}).sends("/refunds");
+  Choreography system;
+  system.expect_state(buy(system, books_and_pens), SagaState::cancelled);
+  system.when(notice("ch_1", "succeeded"));
+  EXPECT_EQ(system.sql("payment", "SELECT cents FROM payments WHERE refunded"), Rows{{"300"}});
+}
+
 TEST_F(CardSaga, SurvivesEveryFault) { explore(books_and_pens); }
 
 TEST_F(CardSaga, SurvivesEveryFaultWhenTheLastLineIsShort) { explore(books_and_lamp); }

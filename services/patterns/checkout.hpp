@@ -18,7 +18,7 @@ struct Payment : steps::Payment {
     auto pending = from<PaymentPending>(order);
     pending.set_charge_id(charge.text(charge.is_declined() ? "error.charge" : "id"));
     if (charge.is_declined()) return step.refuse<PaymentDeclined>(charge.text("error.message"), pending);
-    if (charge.text("status") == "pending") return pending;
+    if (charge.text("status") != "succeeded") return pending;
     return from<PaymentCharged>(pending);
   }
 

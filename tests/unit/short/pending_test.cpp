@@ -197,6 +197,17 @@ TEST_F(OrWaits, ExampleOfTheGuideShipsOneOrderAndRefundsACancelledOne) {
   EXPECT_EQ(bank.balance(), 300);
 }
 
+TEST_F(OrWaits, ExampleOfTheGuideShipsNoUnpaidOrder) {
+  FakeProvider bank;
+  system.add<checkout::Order>().add<checkout::Payment>().add<checkout::Shipping>().resource("shipping", "stock/pen", 3);
+  for (const std::string status : {"processing", "requires_action", "failed"}) {
+    bank.charges("/charges", {.pending = R"({"status":")" + status + "\"}"});
+    system.when(message<checkout::PlaceOrder>("item: 'pen' cents: 300 order_id: '" + status + "'"));
+  }
+  EXPECT_EQ(system.count<checkout::PaymentPending>(), 3);
+  EXPECT_EQ(system.count<checkout::ParcelShipped>(), 0);
+}
+
 /// The errors and warnings of a contract of this folder, after one replacement.
 std::string findings_of(const std::string& name, const std::string& right = "", const std::string& wrong = "") {
   const quadrille::embedded::TemporaryFolder folder;
