@@ -39,6 +39,12 @@ Graph::Node Declared::step_between(std::string_view source, Graph::Node cause, G
   const auto follows_cause = [&](Graph::Node step) {
     const auto& before = graph_.before(step);
     if (cause < 0) return is_timer(step) || graph_.step(step).start == contract::Start::command;
+    // A payment that was declined at once can still succeed, and then no pending event precedes its notice.
+    if (const auto& finisher = graph_.step(step);
+        !finisher.finishes.empty() && graph_.event(cause).failure &&
+        std::ranges::count(graph_.emitters(cause), graph_.step_of(finisher.service, finisher.finishes)) > 0 &&
+        (graph_.event(event).name == finisher.late || finisher.leaves_open(graph_.event(cause))))
+      return true;
     if (!is_timer(step)) return std::ranges::count(before, cause) > 0;
     // A timer's events are caused by an event of the step that armed it. Each step of an orchestrator arms its timers.
     return std::ranges::any_of(graph_.emitters(cause), [&](Graph::Node arming) {

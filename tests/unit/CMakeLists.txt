@@ -35,7 +35,7 @@ quadrille_tests(graph_tests IN tools_test
   SOURCES graph/layout_test.cpp graph/svg_test.cpp
   DEPS quadrille::graph)
 quadrille_tests(history_tests IN tools_test
-  SOURCES conform/chain_test.cpp conform/conform_test.cpp conform/orchestrated_test.cpp conform/timers_test.cpp
+  SOURCES conform/chain_test.cpp conform/conform_test.cpp conform/late_payment_test.cpp conform/orchestrated_test.cpp conform/timers_test.cpp
           tracker/causes_test.cpp tracker/choreographies_test.cpp tracker/judge_test.cpp tracker/legal_acts_test.cpp
           tracker/orchestrated_test.cpp tracker/random_verdicts_test.cpp
   DEPS quadrille::random_designs quadrille::replay quadrille::conform quadrille::memory quadrille::orchestrated_shop quadrille::runtime quadrille::test_traffic
