@@ -4,19 +4,25 @@ import {join} from 'node:path';
 import {setTimeout as sleep} from 'node:timers/promises';
 
 import {randomIntegers} from '../card_faults/orders.mjs';
+import {post} from '../card_faults/requests.mjs';
 import {Shop, waitFor} from '../card_faults/shop.mjs';
+import {Webhooks} from '../card_faults/webhooks.mjs';
 import {Mock, requestTimeoutMs} from './mock.mjs';
 import {vendors} from './vendors.mjs';
 
 const [bin, folder, sagas, seed, name] = process.argv.slice(2);
 const below = randomIntegers(`${seed}/${name}`);
 const orders = Array.from({length: Number(sagas)}, (_, index) => ({
-  order_id: `o${index}`, account: below(6) === 0 ? 'empty' : 'ada', item: below(4) === 0 ? 'lamp' : 'book', cents: 1 + below(9999),
+  order_id: `o${index}`, account: ['empty', 'pays-later', 'fails-later'][below(6)] ?? 'ada',
+  item: below(4) === 0 ? 'lamp' : 'book', cents: 1 + below(9999),
 }));
 const tokenFile = join(folder, 'token');
-const mock = new Mock(vendors[name], tokenFile, below);
+const keyFile = join(folder, 'webhook-key');
+const webhooks = new Webhooks(keyFile, (request) => post(shop, 'payment', '/bank', request, [200]));
+const mock = new Mock(vendors[name], tokenFile, below, webhooks);
 const flag = vendors[name].decline ? '--bank' : '--mail';
-const payment = [`${flag}-url`, await mock.listen(), `${flag}-token-file`, tokenFile, `${flag}-timeout`, `${requestTimeoutMs}ms`];
+const payment = [`${flag}-url`, await mock.listen(), `${flag}-token-file`, tokenFile, `${flag}-timeout`, `${requestTimeoutMs}ms`,
+  '--http', '127.0.0.1:0', '--webhook-key-file', keyFile];
 const shop = new Shop(bin, folder, {name: 'vendor-shop', flags: {payment}, variables: {VENDOR: name}});
 const isMail = !vendors[name].decline;
 let kills = 0;
@@ -56,7 +62,7 @@ async function endings() {
 function audit(ended, listed) {
   return orders.flatMap(({order_id: id, account, item, cents}) => {
     const applied = [...mock.ledger.values()].filter(({order}) => order === id);
-    const isDeclined = account === 'empty' && !isMail;
+    const isDeclined = ['empty', 'fails-later'].includes(account) && !isMail;
     const shouldShip = item === 'book' && !isDeclined;
     const isRight = isMail ? applied.length === 1 || (applied.length === 0 && listed.has(id)) :
       !listed.has(id) && applied.length === (isDeclined ? 0 : 1) &&
@@ -74,16 +80,18 @@ try {
     while (!isPlaced) await disturb();
   })()]);
   const ended = await waitFor('all orders to end', () => endings().then((all) => all.size === orders.length ? all : sleep(1500, null)));
+  await waitFor('the last webhooks', () => webhooks.outstanding === 0);
   const listed = JSON.parse(await waitFor('the list of calls', () => shop.quadrille('calls', 'list', '--format', 'json')));
-  const violations = [...audit(ended, new Set(listed.map((call) => call.aggregate))), ...shop.crashes];
+  const violations = [...audit(ended, new Set(listed.map((call) => call.aggregate))), ...webhooks.errors, ...shop.crashes];
   const counts = [...mock.counts].map(([what, count]) => `${count} ${what}`).join(', ');
   console.log(`${name}: ${ended.size} orders, ${mock.ledger.size} applied, ${listed.length} listed, ${kills} kills, ${counts}; ${violations.length} violations`);
   for (const violation of violations) console.error(violation);
   process.exitCode = violations.length > 0 ? 1 : 0;
 } catch (error) {
-  console.error([`${name}: ${error.message}`, ...shop.crashes].join('\n'));
+  console.error([`${name}: ${error.message}`, ...webhooks.errors, ...shop.crashes].join('\n'));
   process.exitCode = 1;
 } finally {
   await shop.stop();
   mock.close();
 }
+process.exit(); // after an error, webhooks may still be scheduled

@@ -23,16 +23,20 @@ export class Mock {
   #vendor;
   #tokenFile;
   #below;
+  #webhooks;
+  #charges = 0;
 
   /**
    * @param {import('./vendors.mjs').Vendor} vendor
    * @param {string} tokenFile
    * @param {(limit: number) => number} below draws the faults
+   * @param {import('../card_faults/webhooks.mjs').Webhooks} webhooks
    */
-  constructor(vendor, tokenFile, below) {
+  constructor(vendor, tokenFile, below, webhooks) {
     this.#vendor = vendor;
     this.#tokenFile = tokenFile;
     this.#below = below;
+    this.#webhooks = webhooks;
   }
 
   async listen() {
@@ -104,11 +108,21 @@ export class Mock {
   #apply({key, order, card, cents, refunds}) {
     if (refunds) {
       this.ledger.get(refunds).refunds += 1;
-      return this.#vendor.success(`refund_${refunds}`);
+      return this.#vendor.accepted(`refund_${refunds}`, this.#below(2) === 0);
     }
     if (card === 'empty') return this.#vendor.decline;
-    const id = `charge_${this.ledger.size}`;
-    this.ledger.set(id, {order, cents, key, refunds: 0});
-    return this.#vendor.success(id);
+    const id = `charge_${this.#charges++}`;
+    const book = () => this.ledger.set(id, {order, cents, key, refunds: 0});
+    const isPending = card === 'pays-later' || card === 'fails-later';
+    if (isPending) {
+      this.#count('pending payments');
+      void this.#webhooks.after(this.#below(3000), () => {
+        if (card === 'pays-later') book();
+        return this.#webhooks.send(id, this.#vendor.results[card === 'pays-later' ? 'paid' : 'failed']);
+      });
+    } else {
+      book();
+    }
+    return this.#vendor.accepted(id, isPending);
   }
 }

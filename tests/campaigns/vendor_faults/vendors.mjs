@@ -7,7 +7,8 @@
  * @typedef {object} Vendor
  * @property {(request: Request) => string | undefined} token
  * @property {(request: Request) => Intent} read
- * @property {(id: string) => Reply} success
+ * @property {(id: string, isPending: boolean) => Reply} accepted
+ * @property {{paid: string, failed: string}} [results] the statuses in the webhook of a pending payment
  * @property {Reply} [decline]
  * @property {Reply} [inProgress] without it, a resend waits for the first request
  * @property {string} [tokenPath] of its OAuth endpoint
@@ -29,7 +30,8 @@ export const vendors = {
       if (path === '/v1/refunds') return {key, refunds: form.get('payment_intent')};
       return {key, order: form.get('metadata[order]'), card: form.get('payment_method'), cents: Number(form.get('amount'))};
     },
-    success: (id) => [200, {id, status: 'succeeded'}],
+    accepted: (id, isPending) => [200, {id, status: !isPending ? 'succeeded' : id.startsWith('refund') ? 'pending' : 'processing'}],
+    results: {paid: 'succeeded', failed: 'requires_payment_method'},
     decline: [402, {error: {type: 'card_error', code: 'card_declined'}}, {'Stripe-Should-Retry': 'false'}],
     inProgress: [409, {error: {type: 'idempotency_error', code: 'idempotency_key_in_use'}}, {'Stripe-Should-Retry': 'true'}],
   },
@@ -40,7 +42,9 @@ export const vendors = {
       const refunds = path.match(/^\/payments\/(\w+)\/refunds$/)?.[1];
       return {key: headers['idempotency-key'], order: reference, card: paymentMethod?.storedPaymentMethodId, cents: amount.value, refunds};
     },
-    success: (id) => id.startsWith('refund') ? [201, {pspReference: id, status: 'received'}] : [200, {pspReference: id, resultCode: 'Authorised'}],
+    accepted: (id, isPending) => id.startsWith('refund') ? [201, {pspReference: id, status: 'received'}] :
+      [200, {pspReference: id, resultCode: isPending ? 'Received' : 'Authorised'}],
+    results: {paid: 'true', failed: 'false'},
     decline: [200, {pspReference: 'refused', resultCode: 'Refused', refusalReason: 'Not enough balance'}],
     inProgress: [422, {status: 422, errorCode: '704', errorType: 'validation'}, {'transient-error': 'true'}],
   },
@@ -55,8 +59,11 @@ export const vendors = {
       const {purchase_units: [unit], payment_source: source} = JSON.parse(text);
       return {key, order: unit.invoice_id, card: source.paypal.vault_id, cents: Math.round(Number(unit.amount.value) * 100)};
     },
-    success: (id) => [201, id.startsWith('refund') ? {id, status: 'COMPLETED'} :
-      {id: `order_${id}`, status: 'COMPLETED', purchase_units: [{payments: {captures: [{id, status: 'COMPLETED'}]}}]}],
+    accepted: (id, isPending) => {
+      const result = {id, status: isPending ? 'PENDING' : 'COMPLETED'};
+      return [201, id.startsWith('refund') ? result : {id: `order_${id}`, status: 'COMPLETED', purchase_units: [{payments: {captures: [result]}}]}];
+    },
+    results: {paid: 'COMPLETED', failed: 'DECLINED'},
     decline: [422, {name: 'UNPROCESSABLE_ENTITY', details: [{issue: 'INSTRUMENT_DECLINED'}]}],
     inProgress: [422, {name: 'UNPROCESSABLE_ENTITY', details: [{issue: 'ORDER_COMPLETION_IN_PROGRESS'}]}],
   },
@@ -66,7 +73,8 @@ export const vendors = {
       const body = JSON.parse(text);
       return {key: body.idempotency_key, order: body.reference_id, card: body.source_id, cents: body.amount_money.amount, refunds: body.payment_id};
     },
-    success: (id) => [200, {[id.startsWith('refund') ? 'refund' : 'payment']: {id, status: 'COMPLETED'}}],
+    accepted: (id, isPending) => [200, {[id.startsWith('refund') ? 'refund' : 'payment']: {id, status: isPending ? 'PENDING' : 'COMPLETED'}}],
+    results: {paid: 'COMPLETED', failed: 'FAILED'},
     decline: [400, {errors: [{category: 'PAYMENT_METHOD_ERROR', code: 'GENERIC_DECLINE'}]}],
   },
   mailgun: {
@@ -77,6 +85,6 @@ export const vendors = {
       if (form.getAll('to').length !== 2) throw new Error(`the mail lacks a recipient: ${text}`);
       return {order: form.get('subject')};
     },
-    success: (id) => [200, {id, message: 'Queued. Thank you.'}],
+    accepted: (id) => [200, {id, message: 'Queued. Thank you.'}],
   },
 };

@@ -1,24 +1,34 @@
 #pragma once
 
-#include "unit/provider/billed.hpp"
+#include "quadrille/provider.hpp"
+#include "vendors.steps.hpp"
 
 /// Steps for five real APIs. framework/docs/guides/providers.md shows their descriptions.
-namespace billed::vendors {
+namespace vendors {
 
+using quadrille::from;
 using quadrille::ProviderResponse;
 using Verdict = quadrille::ProviderVerdict;
 
-inline PaymentCharged paid(const OrderPlaced& order, const std::string& id) {
-  auto charged = quadrille::from<PaymentCharged>(order);
-  charged.set_charge_id(id);
-  return charged;
+struct Shipping : steps::Shipping {
+  ShipResult ship(const PaymentCharged& order, Step& step) override {
+    if (order.item() == "book") return ParcelShipped{};
+    return step.refuse<ShipmentRefused>("out of stock");
+  }
+};
+
+inline PaymentPending pending_as(const OrderPlaced& order, const std::string& id) {
+  auto pending = from<PaymentPending>(order);
+  pending.set_charge_id(id);
+  return pending;
 }
 
 struct Stripe : steps::Payment {
   static Verdict judge(const ProviderResponse& response) {
+    if (response.text("error.type") == "card_error") return Verdict::declined;
     const auto status = response.text("status");
-    if (response.text("error.type") == "card_error" || status == "failed") return Verdict::declined;
-    return status.empty() || status == "succeeded" ? Verdict::by_status : Verdict::unknown;
+    const bool has_failed = status == "failed" || status == "canceled" || status == "requires_payment_method";
+    return has_failed && !response.path.ends_with("/cancel") ? Verdict::declined : Verdict::by_status;
   }
   quadrille::Provider bank{"bank", {.judge = judge, .retry_header = "Stripe-Should-Retry"}};
 
@@ -31,11 +41,22 @@ struct Stripe : steps::Payment {
                                          {"error_on_requires_action", true},
                                          {"metadata", {{"order", order.order_id()}}}});
     if (payment.is_declined()) return step.refuse<PaymentDeclined>("the payment was declined");
-    return paid(order, payment.text("id"));
+    auto pending = pending_as(order, payment.text("id"));
+    if (payment.text("status") != "succeeded") return pending;
+    return from<PaymentCharged>(pending);
+  }
+  FinishChargeResult finish_charge(const PaymentNotice& notice, Step& step, const State& state) override {
+    if (notice.status() == "succeeded") return from<PaymentCharged>(state.last<PaymentPending>(), notice);
+    if (notice.status() == "requires_payment_method" || notice.status() == "canceled")
+      return step.refuse<PaymentDeclined>("the payment failed");
+    return step.already_recorded();
+  }
+  void withdraw_charge(const PaymentPending& pending, Step& step) override {
+    bank.post_form(step, {"/v1/payment_intents/{}/cancel", pending.charge_id()}, {});
   }
   PaymentRefunded refund(const PaymentCharged& charged, Step& step) override {
     bank.post_form(step, "/v1/refunds", {{"payment_intent", charged.charge_id()}});
-    return quadrille::from<PaymentRefunded>(charged);
+    return from<PaymentRefunded>(charged);
   }
 };
 
@@ -43,8 +64,7 @@ struct Adyen : steps::Payment {
   static Verdict judge(const ProviderResponse& response) {
     const auto result = response.text("resultCode");
     if (result == "Refused" || result == "Error" || result == "Cancelled") return Verdict::declined;
-    if (response.text("errorCode") == "704") return Verdict::unknown;
-    return result.empty() || result == "Authorised" ? Verdict::by_status : Verdict::unknown;
+    return response.text("errorCode") == "704" ? Verdict::unknown : Verdict::by_status;
   }
   quadrille::Provider bank{"bank", {.token_header = "X-API-Key", .token_scheme = "", .judge = judge}};
 
@@ -59,11 +79,19 @@ struct Adyen : steps::Payment {
     request["paymentMethod"]["storedPaymentMethodId"] = order.account();
     const auto payment = bank.post(step, "/payments", request);
     if (payment.is_declined()) return step.refuse<PaymentDeclined>(payment.text("refusalReason"));
-    return paid(order, payment.text("pspReference"));
+    auto pending = pending_as(order, payment.text("pspReference"));
+    if (payment.text("resultCode") != "Authorised") return pending;
+    return from<PaymentCharged>(pending);
+  }
+  /// The status is the member `success` of an AUTHORISATION webhook.
+  FinishChargeResult finish_charge(const PaymentNotice& notice, Step& step, const State& state) override {
+    if (notice.status() == "true") return from<PaymentCharged>(state.last<PaymentPending>(), notice);
+    if (notice.status() == "false") return step.refuse<PaymentDeclined>("the payment failed");
+    return step.already_recorded();
   }
   PaymentRefunded refund(const PaymentCharged& charged, Step& step) override {
     bank.post(step, {"/payments/{}/refunds", charged.charge_id()}, request_for(charged));
-    return quadrille::from<PaymentRefunded>(charged);
+    return from<PaymentRefunded>(charged);
   }
 };
 
@@ -75,7 +103,7 @@ struct PayPal : steps::Payment {
     const bool is_refund = response.path.ends_with("/refund");
     const auto status = response.text(is_refund ? "status" : "purchase_units.0.payments.captures.0.status");
     if (status == "DECLINED" || status == "FAILED" || status == "CANCELLED") return Verdict::declined;
-    return status == "COMPLETED" ? Verdict::success : Verdict::unknown;
+    return response.text("status") == "PAYER_ACTION_REQUIRED" ? Verdict::declined : Verdict::by_status;
   }
   quadrille::Provider bank{"bank",
                            {.key_header = "PayPal-Request-Id", .judge = judge, .oauth = {{"/v1/oauth2/token"}}}};
@@ -90,11 +118,19 @@ struct PayPal : steps::Payment {
                                     {"payment_source", {{"paypal", {{"vault_id", order.account()}}}}}},
                                    {.headers = {{"Prefer", "return=representation"}}});
     if (payment.is_declined()) return step.refuse<PaymentDeclined>("the payment was declined");
-    return paid(order, payment.text("purchase_units.0.payments.captures.0.id"));
+    auto pending = pending_as(order, payment.text("purchase_units.0.payments.captures.0.id"));
+    if (payment.text("purchase_units.0.payments.captures.0.status") != "COMPLETED") return pending;
+    return from<PaymentCharged>(pending);
+  }
+  FinishChargeResult finish_charge(const PaymentNotice& notice, Step& step, const State& state) override {
+    if (notice.status() == "COMPLETED") return from<PaymentCharged>(state.last<PaymentPending>(), notice);
+    if (notice.status() == "DECLINED" || notice.status() == "FAILED")
+      return step.refuse<PaymentDeclined>("the payment failed");
+    return step.already_recorded();
   }
   PaymentRefunded refund(const PaymentCharged& charged, Step& step) override {
     bank.post(step, {"/v2/payments/captures/{}/refund", charged.charge_id()});
-    return quadrille::from<PaymentRefunded>(charged);
+    return from<PaymentRefunded>(charged);
   }
 };
 
@@ -102,9 +138,8 @@ struct Square : steps::Payment {
   static Verdict judge(const ProviderResponse& response) {
     if (response.text("errors.0.category") == "PAYMENT_METHOD_ERROR") return Verdict::declined;
     const auto status = response.text("payment.status") + response.text("refund.status");
-    if (status == "FAILED" || status == "REJECTED" || status == "CANCELED") return Verdict::declined;
-    const bool is_taken = status == "COMPLETED" || response.text("refund.status") == "PENDING";
-    return response.status >= 300 || is_taken ? Verdict::by_status : Verdict::unknown;
+    const bool has_failed = status == "FAILED" || status == "REJECTED" || status == "CANCELED";
+    return has_failed && !response.path.ends_with("/cancel") ? Verdict::declined : Verdict::by_status;
   }
   quadrille::Provider bank{"bank", {.key_header = "", .judge = judge, .key_member = "idempotency_key"}};
 
@@ -116,11 +151,22 @@ struct Square : steps::Payment {
                                     {"reference_id", order.order_id()},
                                     {"amount_money", money(order.cents())}});
     if (payment.is_declined()) return step.refuse<PaymentDeclined>("the payment was declined");
-    return paid(order, payment.text("payment.id"));
+    auto pending = pending_as(order, payment.text("payment.id"));
+    if (payment.text("payment.status") != "COMPLETED") return pending;
+    return from<PaymentCharged>(pending);
+  }
+  FinishChargeResult finish_charge(const PaymentNotice& notice, Step& step, const State& state) override {
+    if (notice.status() == "COMPLETED") return from<PaymentCharged>(state.last<PaymentPending>(), notice);
+    if (notice.status() == "FAILED" || notice.status() == "CANCELED")
+      return step.refuse<PaymentDeclined>("the payment failed");
+    return step.already_recorded();
+  }
+  void withdraw_charge(const PaymentPending& pending, Step& step) override {
+    bank.post(step, {"/v2/payments/{}/cancel", pending.charge_id()});
   }
   PaymentRefunded refund(const PaymentCharged& charged, Step& step) override {
     bank.post(step, "/v2/refunds", {{"payment_id", charged.charge_id()}, {"amount_money", money(charged.cents())}});
-    return quadrille::from<PaymentRefunded>(charged);
+    return from<PaymentRefunded>(charged);
   }
 };
 
@@ -133,11 +179,10 @@ struct Mailgun : steps::Payment {
                    {{"from", "shop@shop.example"},
                     {"to", nlohmann::json::array({order.account() + "@shop.example", "archive@shop.example"})},
                     {"subject", order.order_id()}});
-    return paid(order, "");
+    return from<PaymentCharged>(order);
   }
-  PaymentRefunded refund(const PaymentCharged& charged, Step&) override {
-    return quadrille::from<PaymentRefunded>(charged);
-  }
+  FinishChargeResult finish_charge(const PaymentNotice&, Step& step) override { return step.already_recorded(); }
+  PaymentRefunded refund(const PaymentCharged& charged, Step&) override { return from<PaymentRefunded>(charged); }
 };
 
-}  // namespace billed::vendors
+}  // namespace vendors

@@ -10,6 +10,7 @@ namespace {
 using quadrille::testing::Choreography;
 using quadrille::testing::FakeProvider;
 using quadrille::testing::message;
+using quadrille::testing::SagaState;
 using ::testing::Contains;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
@@ -35,9 +36,14 @@ void describe_paypal(FakeProvider& fake) {
   fake.refunds("/v2/payments/captures/{}/refund", {.success = R"({"status":"COMPLETED"})"});
 }
 
+template <class Vendor>
+std::string buy_at(Choreography& system, const std::string& item) {
+  system.add<vendors::steps::Order>().add<Vendor>().template add<vendors::Shipping>();
+  return system.when(message<vendors::PlaceOrder>("order_id: '1' cents: 305 item: '" + item + "'"));
+}
+
 std::vector<std::string> violations_of(const std::function<std::unique_ptr<quadrille::Participant>()>& payment,
-                                       const std::function<void(FakeProvider&)>& describe,
-                                       const std::string& item = "lamp") {
+                                       const std::function<void(FakeProvider&)>& describe, const std::string& item) {
   return quadrille::testing::explore_calls([&](Choreography& system, FakeProvider& fake) {
            describe(fake);
            system.add<Order>().add(payment()).add<Shipping>();
@@ -47,30 +53,96 @@ std::vector<std::string> violations_of(const std::function<std::unique_ptr<quadr
 }
 
 TEST(VendorForms, TheDescriptionsPassTheExplorer) {
-  EXPECT_THAT(violations_of([] { return std::make_unique<vendors::Adyen>(); }, describe_adyen), IsEmpty());
-  EXPECT_THAT(violations_of([] { return std::make_unique<vendors::PayPal>(); }, describe_paypal), IsEmpty());
+  for (const auto& vendor :
+       {std::pair(&describe_adyen, &buy_at<vendors::Adyen>), std::pair(&describe_paypal, &buy_at<vendors::PayPal>)}) {
+    const auto story = [&](Choreography& system, FakeProvider& fake) {
+      vendor.first(fake);
+      vendor.second(system, "lamp");
+    };
+    EXPECT_THAT(quadrille::testing::explore_calls(story).violations, IsEmpty());
+  }
 }
 
-template <class Vendor>
-std::ptrdiff_t completed_after(const std::string& path, const std::string& body) {
-  FakeProvider fake;
-  fake.responds(path, {.status = 200, .body = body});
-  Vendor payment;
-  BilledShop shop(payment);
-  shop.place("1");
-  return shop.count<OrderCompleted>();
+/// The responses of one vendor.
+struct VendorForm {
+  std::function<std::string(Choreography&, const std::string& item)> buy;
+  std::string charge_path;
+  std::string charge_body;  ///< with a % for the status
+  std::string paid;
+  std::vector<std::string> open;
+  std::string failed;
+  std::string refund_path;
+  std::string pending_refund;
+  std::string paid_notice = paid;
+  std::string failed_notice = failed;
+
+  /// The state of an order whose charge is answered with this status, after the notice if there is one.
+  [[nodiscard]] SagaState state_after(const std::string& status, const std::string& notice = "",
+                                      const std::string& item = "book") const {
+    FakeProvider fake;
+    fake.responds(charge_path, {.body = std::string(charge_body).replace(charge_body.find('%'), 1, status)});
+    fake.responds(refund_path, {.body = pending_refund});
+    Choreography system;
+    const auto saga = buy(system, item);
+    if (!notice.empty()) system.when(message<vendors::PaymentNotice>("charge_id: 'p1' status: '" + notice + "'"));
+    return system.state(saga);
+  }
+};
+
+TEST(VendorForms, OnlyAPaidOrderShipsAndEachPendingResultEnds) {
+  const std::vector<VendorForm> forms{
+      {buy_at<vendors::Stripe>,
+       "/v1/payment_intents",
+       R"({"id":"p1","status":"%"})",
+       "succeeded",
+       {"processing", "requires_action"},
+       "requires_payment_method",
+       "/v1/refunds",
+       R"({"status":"pending"})"},
+      {buy_at<vendors::Adyen>,
+       "/payments",
+       R"({"pspReference":"p1","resultCode":"%"})",
+       "Authorised",
+       {"Pending", "Received"},
+       "Refused",
+       "/payments/{}/refunds",
+       R"({"status":"received"})",
+       "true",
+       "false"},
+      {buy_at<vendors::PayPal>,
+       "/v2/checkout/orders",
+       R"({"status":"COMPLETED","purchase_units":[{"payments":{"captures":[{"id":"p1","status":"%"}]}}]})",
+       "COMPLETED",
+       {"PENDING"},
+       "DECLINED",
+       "/v2/payments/captures/{}/refund",
+       R"({"status":"PENDING"})"},
+      {buy_at<vendors::Square>,
+       "/v2/payments",
+       R"({"payment":{"id":"p1","status":"%"}})",
+       "COMPLETED",
+       {"PENDING", "APPROVED"},
+       "FAILED",
+       "/v2/refunds",
+       R"({"refund":{"status":"PENDING"}})"}};
+  for (const auto& form : forms) {
+    SCOPED_TRACE(form.charge_path);
+    EXPECT_EQ(form.state_after(form.paid), SagaState::completed);
+    EXPECT_EQ(form.state_after(form.failed), SagaState::cancelled);
+    EXPECT_EQ(form.state_after(form.paid, "", "lamp"), SagaState::cancelled);
+    for (const auto& status : form.open) {
+      EXPECT_EQ(form.state_after(status), SagaState::running);
+      EXPECT_EQ(form.state_after(status, form.paid_notice), SagaState::completed);
+      EXPECT_EQ(form.state_after(status, form.failed_notice), SagaState::cancelled);
+    }
+  }
 }
 
-TEST(VendorForms, OnlyAFinishedPaymentInA200Ships) {
-  for (const std::string status : {"succeeded", "processing", "failed"})
-    EXPECT_EQ(completed_after<vendors::Stripe>("/v1/payment_intents", R"({"id":"1","status":")" + status + "\"}"),
-              status == "succeeded" ? 1 : 0);
-  for (const std::string status : {"COMPLETED", "PENDING", "FAILED"}) {
-    const auto payment = R"({"id":"1","status":")" + status + "\"}";
-    const auto order = R"({"status":"COMPLETED","purchase_units":[{"payments":{"captures":[)" + payment + "]}}]}";
-    const int shipped = status == "COMPLETED" ? 1 : 0;
-    EXPECT_EQ(completed_after<vendors::PayPal>("/v2/checkout/orders", order), shipped);
-    EXPECT_EQ(completed_after<vendors::Square>("/v2/payments", R"({"payment":)" + payment + "}"), shipped);
+TEST(VendorForms, ACancelledPaymentIsADeclineExceptForItsWithdrawal) {
+  const nlohmann::json body{{"status", "canceled"}, {"payment", {{"status", "CANCELED"}}}};
+  for (const auto judge : {vendors::Stripe::judge, vendors::Square::judge}) {
+    EXPECT_EQ(judge({.path = "/payments", .status = 200, .json = body}), vendors::Verdict::declined);
+    EXPECT_EQ(judge({.path = "/payments/{}/cancel", .status = 200, .json = body}), vendors::Verdict::by_status);
   }
 }
 
