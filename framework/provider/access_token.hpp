@@ -20,10 +20,26 @@ class AccessToken {
   AccessToken(std::string provider, ProviderOAuth grant) : provider_(std::move(provider)), grant_(std::move(grant)) {}
 
   /// `credentials` are `client_id:client_secret`. Fetches a token unless it has a valid one other than `rejected`.
-  /// Throws Error(retry) if that fails.
+  /// Throws RetryAfter or Error(retry) if that fails. A rejected token is replaced after ever longer pauses, during
+  /// which it is returned again.
   [[nodiscard]] std::string get(const std::string& credentials, const std::string& rejected, const Send& send);
+  /// A new token has cured a rejection, so the next rejected one is replaced at once.
+  void note_cure();
 
  private:
+  using Clock = std::chrono::steady_clock;
+  /// What is known about one pair of credentials.
+  struct Login {
+    std::string credentials{};
+    bool is_encoded = false;  ///< the server wants them form-encoded in a Basic login
+    std::string token{};
+    Clock::time_point renew_at{};
+    Clock::time_point retry_at{};    ///< the end of the token endpoint's Retry-After
+    Clock::time_point replace_at{};  ///< the end of the pause
+    std::chrono::seconds pause{};
+  };
+
+  void fetch(const Send& send);
   [[nodiscard]] Request request_for(const std::string& credentials) const;
   /// Returns why the response has no token, if so.
   [[nodiscard]] std::string take_token(const Exchange& exchange, const std::string& credentials);
@@ -33,9 +49,7 @@ class AccessToken {
   std::mutex mutex_;
   std::atomic<std::uint64_t> fetches_ = 0;
   std::string failure_;  ///< of the last fetch
-  std::string credentials_;
-  std::string token_;
-  std::chrono::steady_clock::time_point renew_at_;
+  Login login_;
 };
 
 }  // namespace quadrille::provider

@@ -127,7 +127,9 @@ Exchange Endpoint::send(Request request, const std::string& key, std::vector<std
   if (exchange.status != 401) return exchange;
   const auto fresh = current_token(token, secrets);
   if (fresh == token || !is_header(options_.token_header, fresh)) return exchange;
-  return connections_.send(target, request, headers_of(request, key, fresh));
+  exchange = connections_.send(target, request, headers_of(request, key, fresh));
+  if (oauth_ && exchange.status != 401) oauth_->token.note_cure();
+  return exchange;
 }
 
 }  // namespace quadrille::provider

@@ -12,9 +12,6 @@
 namespace quadrille::provider {
 namespace {
 
-/// Leaves only the unreserved characters of RFC 3986.
-std::string url_encoded(std::string_view text) { return percent_encode(text, "!\"#$&'()*+,/:;<=>?@[\\]^`{|}"); }
-
 [[noreturn]] void refuse(const Request& request, const std::string& problem) {
   throw Error(Disposition::park, request.name + " was not sent: " + problem, ReasonClass::technical);
 }
@@ -75,6 +72,8 @@ std::string method_of(Encoding encoding, const ProviderCall& call) {
 }
 
 }  // namespace
+
+std::string url_encoded(std::string_view text) { return percent_encode(text, "!\"#$&'()*+,/:;<=>?@[\\]^`{|}"); }
 
 std::string form_of(const nlohmann::json& members, bool repeats_names) {
   std::string form;

@@ -1,4 +1,5 @@
 // What ProviderOptions can say about a provider.
+#include "core/base64.hpp"
 #include "unit/provider/shop.hpp"
 
 #include <thread>
@@ -214,6 +215,55 @@ TEST_F(OAuthProvider, RenewsAnExpiredTokenAndNamesAFailedLogin) {
   EXPECT_EQ(server.requests().at(0).body, "client_id=id&client_secret=a%2Bb&grant_type=client_credentials");
   token_status = 401;
   EXPECT_THAT(post(), AllOf(StartsWith("retry|"), HasSubstr("status 401 (invalid_client)")));
+}
+
+TEST_F(OAuthProvider, LogsInWithOrWithoutFormEncodingAndKeepsWhatWorks) {
+  const std::string plain = "my id:a+b/%:=";
+  for (const auto& wanted : {plain, std::string("my%20id:a%2Bb%2F%25%3A%3D")})
+    for (const int refusal : {400, 401, 500}) {
+      describe({.oauth = {{"/token"}}}, plain);
+      server.answer_with([=](const MockProvider::Request& request) {
+        if (request.line() != "POST /token") return MockProvider::reply(200);
+        if (request.header("authorization") != "Basic " + quadrille::to_base64(wanted))
+          return MockProvider::reply(refusal);
+        return MockProvider::reply(200, R"({"access_token":"t","expires_in":0})");
+      });
+      const auto before = server.requests().size();
+      EXPECT_EQ(post() + post(), "donedone");
+      EXPECT_EQ(server.requests().size() - before, wanted == plain ? 4U : 5U);
+    }
+}
+
+TEST_F(OAuthProvider, ReplacesEachRevokedTokenAtOnce) {
+  describe({.oauth = {{"/token"}}}, "id:secret");
+  for (int i = 0; i < 10; ++i) {
+    EXPECT_EQ(post(), "done");
+    is_revoked = true;
+  }
+}
+
+TEST_F(OAuthProvider, ALasting401TakesFewTokensAlsoBesideAcceptedRequests) {
+  describe({.oauth = {{"/token"}}}, "id:secret");
+  server.answer_with([this](const MockProvider::Request& request) {
+    if (request.line() != "POST /token") return MockProvider::reply(request.line() == "POST /other" ? 200 : 401);
+    return MockProvider::reply(200, R"({"access_token":")" + std::to_string(++issued) + "\"}");
+  });
+  for (int i = 0; i < 30; ++i) {
+    EXPECT_THAT(post(), AllOf(StartsWith("retry|"), HasSubstr("returned 401")));
+    EXPECT_EQ(result_of([&](Step& step) { bank->post(step, "/other"); }), "done");
+  }
+  EXPECT_LE(issued, 10);
+}
+
+TEST_F(OAuthProvider, ObeysRetryAfterOfTheTokenEndpointUntilTheCredentialsChange) {
+  describe({.oauth = {{"/token"}}});
+  for (const int status : {429, 503}) {
+    bank->connect_to(server.url(), "id:a+" + std::to_string(status));
+    const auto before = server.requests().size();
+    EXPECT_THAT(post(MockProvider::reply(status, "{}", "Retry-After: 3500\r\n")), StartsWith("wait 3"));
+    EXPECT_THAT(post(), StartsWith("wait 3"));
+    EXPECT_EQ(server.requests().size() - before, 1U);
+  }
 }
 
 TEST_F(DescribedProvider, AMailIsSentAtMostOnceAndItsStepGoesOn) {
