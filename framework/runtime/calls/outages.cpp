@@ -35,12 +35,17 @@ Outages::Wait Outages::wait_for(const std::string& provider, State& state, const
   return {provider, spread_by_job(quarter_since(state.since, now, longest_outage_wait), job)};
 }
 
-std::optional<Outages::Wait> Outages::admit(const std::string& provider, const std::string& job, TimePoint now) {
+std::optional<Outages::Wait> Outages::admit(const std::string& provider, const std::string& job, TimePoint now,
+                                            const std::string& step) {
   const std::scoped_lock lock(mutex_);
   auto& state = providers_[provider];
+  const auto [reactions, is_first_call] = state.reactions.try_emplace(step);
+  const bool goes_on = reactions->second.contains(Reaction::goes_on);
+  if (goes_on && reactions->second.contains(Reaction::waits)) return std::nullopt;
   if (state.is_closed) {
+    if (is_first_call && !step.empty()) return std::nullopt;  // shows how this step reacts
     auto& next = state.next_probe.at(state.suspects.count(job));
-    if (now < next) return wait_for(provider, state, job, now);
+    if (now < next) return goes_on ? Wait{provider} : wait_for(provider, state, job, now);
     next = now + quarter_since(state.since, now, longest_probe_gap);
     return std::nullopt;
   }
@@ -52,13 +57,21 @@ std::optional<Outages::Wait> Outages::admit(const std::string& provider, const s
   return std::nullopt;
 }
 
+void Outages::note_reaction(const std::string& provider, const std::string& step, Reaction reaction) {
+  const std::scoped_lock lock(mutex_);
+  providers_[provider].reactions[step].insert(reaction);
+}
+
 std::optional<Outages::Wait> Outages::note_failure(const std::string& provider, const std::string& job, TimePoint now) {
   const std::scoped_lock lock(mutex_);
   auto& state = providers_[provider];
   if (state.suspects.size() == max_failed_jobs) state.suspects.clear();
   state.suspects.insert(job);
   if (now < state.answered_at) return std::nullopt;
-  if (state.failed.empty()) state.since = now;
+  if (state.failed.empty()) {
+    state.since = now;
+    state.reactions.clear();
+  }
   const bool is_repeated = state.failed.contains(job);
   if (state.failed.size() < max_failed_jobs) state.failed.insert(job);
   const bool hits_several = state.failed.size() >= jobs_of_an_outage;

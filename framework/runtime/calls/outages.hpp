@@ -32,8 +32,12 @@ class Outages {
     std::chrono::milliseconds delay{};
   };
 
-  /// Empty if the call may be sent now.
-  [[nodiscard]] std::optional<Wait> admit(const std::string& provider, const std::string& job, TimePoint now);
+  /// Empty if the call may be sent now. If `step` is given, its calls are not held back once that has made it wait
+  /// although it goes on after a real failure. Such a step catches Unknown, which only a sent request can throw.
+  [[nodiscard]] std::optional<Wait> admit(const std::string& provider, const std::string& job, TimePoint now,
+                                          const std::string& step = {});
+  enum class Reaction : std::uint8_t { goes_on, waits };
+  void note_reaction(const std::string& provider, const std::string& step, Reaction reaction);
   /// Empty if the failure may be the call's own, so that it counts as an attempt.
   [[nodiscard]] std::optional<Wait> note_failure(const std::string& provider, const std::string& job, TimePoint now);
   void note_answer(const std::string& provider, const std::string& job, TimePoint now);
@@ -51,7 +55,8 @@ class Outages {
     /// For other jobs and for the suspects, so that calls which always fail cannot take every probe.
     std::array<TimePoint, 2> next_probe{};
     TimePoint reopened_at{};
-    std::uint32_t admitted = 0;  ///< since then
+    std::uint32_t admitted = 0;                           ///< since then
+    std::map<std::string, std::set<Reaction>> reactions;  ///< to the latest run of failures, by step
   };
   [[nodiscard]] static Wait wait_for(const std::string& provider, State& state, const std::string& job, TimePoint now);
 

@@ -5,8 +5,8 @@
 
 namespace quadrille::runtime {
 
-void StepCalls::admit(const std::string& provider) {
-  auto wait = run_.part.outages().admit(provider, job(), run_.now);
+void StepCalls::admit(const std::string& provider, const std::string& step) {
+  auto wait = run_.part.outages().admit(provider, job(), run_.now, step);
   if (!wait) return;
   outage_ = std::move(wait);
   std::rethrow_exception(outage_error_ = std::make_exception_ptr(Error(
@@ -18,13 +18,14 @@ void StepCalls::admit_before_start(const std::string& provider, std::string_view
     return is_own(call) && call.stands() && call.request == stored;
   };
   if (run_.cause.is_scenario || std::ranges::any_of(records_, is_made)) return;
-  admit(provider);
+  admit(provider, {});
   admitted_ = provider;
 }
 
 void StepCalls::reach_provider(const std::string& provider, const std::function<void()>& request) {
   if (provider.empty() || run_.cause.is_scenario || reaching_.contains(provider)) return request();
-  if (std::exchange(admitted_, {}) != provider) admit(provider);
+  // A run that has caught an unknown result may catch the next one too.
+  if (std::exchange(admitted_, {}) != provider && !unanswered_by_.contains(provider)) admit(provider, run_.step.name);
   auto& outages = run_.part.outages();
   reaching_.insert(provider);
   try {
@@ -39,6 +40,7 @@ void StepCalls::reach_provider(const std::string& provider, const std::function<
     } else {
       outage_ = outages.note_failure(provider, job(), run_.now);
       outage_error_ = std::current_exception();
+      if (thrown != Thrown::retry) unanswered_by_.insert(provider);
     }
     throw;
   }

@@ -281,6 +281,8 @@ void StepCalls::without_obligation(const std::function<void()>& function) {
 
 void StepCalls::step_returned() const {
   if (stop_) std::rethrow_exception(stop_);
+  for (const auto& provider : unanswered_by_)
+    if (has_caught_error()) run_.part.outages().note_reaction(provider, run_.step.name, Outages::Reaction::goes_on);
 }
 
 void StepCalls::step_threw(bool by_effect) {
@@ -301,6 +303,8 @@ void StepCalls::step_threw(bool by_effect) {
     for (auto& call : records_)
       if (call.is_open() && call.has_answer()) abandon(call, run_.now);  // the command is refused
   if (outage_error_ == std::current_exception()) run_.journal.outage = outage_;
+  if (const auto& outage = run_.journal.outage)
+    run_.part.outages().note_reaction(outage->provider, run_.step.name, Outages::Reaction::waits);
   if (thrown == Thrown::park || thrown == Thrown::not_yet || is_retry_after() || run_.journal.outage)
     run_.journal.let_others_pass(run_.now);
 }

@@ -63,8 +63,8 @@ class StepCalls {
 
   [[nodiscard]] static Thrown classify_thrown();
   [[nodiscard]] static bool is_retry_after();
-  /// Throws if the provider is away.
-  void admit(const std::string& provider);
+  /// Throws if the provider is away. `step` is as in Outages::admit().
+  void admit(const std::string& provider, const std::string& step);
   [[nodiscard]] static std::string stored_request(std::string_view request);
   [[nodiscard]] const std::string& job() const;
   /// What makes this run's calls differ from those of the step's other runs in the saga.
@@ -107,6 +107,7 @@ class StepCalls {
   std::string admitted_;             ///< the provider of the next request, after admit_before_start()
   std::exception_ptr outage_error_;  ///< the last error that was due to an outage
   std::optional<Outages::Wait> outage_;
+  std::set<std::string> unanswered_by_;  ///< the providers at which a request of this run has had an unknown result
 };
 
 }  // namespace quadrille::runtime

@@ -120,6 +120,81 @@ TEST_F(ProviderOutage, AReadWithinACallSharesItsProbe) {
   EXPECT_EQ(shop.count<OrderCompleted>(), 4);
 }
 
+/// Each request may have arrived, and the step catches that.
+class CaughtOutage : public ::testing::Test {
+ protected:
+  CaughtOutage() {
+    server.answer_with(MockProvider::reply(503));
+    mail.connect_to(server.url());
+  }
+  template <class Caught>
+  void send(Step& step, int number = 0) try {
+    mail.post(step, "/mails", {{"number", number}});
+  } catch (const Caught&) {
+    step.log().warn("the mail may be lost");
+  }
+  /// Ten orders a second.
+  void place(int count, const std::string& item = "book") {
+    for (int i = 0; i < count; ++i) {
+      shop.place(std::to_string(placed++), item);
+      shop.world.advance(100ms);
+    }
+    shop.world.advance(1s);
+  }
+
+  MockProvider server;
+  Provider mail{"mail"};
+  WrittenPayment payment;
+  BilledShop shop{payment};
+  int placed = 0;
+};
+
+TEST_F(CaughtOutage, AStepThatCatchesUnknownGoesOnAndSendsEachRequest) {
+  payment.charging = [this](const OrderPlaced& order, Step& step) {
+    send<quadrille::Unknown>(step);
+    return charged_as(order);
+  };
+  place(40);
+  EXPECT_EQ(shop.count<OrderCompleted>(), 40);
+  server.answer_with(MockProvider::reply(200));
+  place(20);
+  EXPECT_EQ(shop.count<OrderCompleted>(), 60);
+  EXPECT_EQ(server.requests().size(), 60U);
+  EXPECT_EQ(shop.listed().size(), 40U);
+}
+
+TEST_F(CaughtOutage, AStepThatCatchesEachErrorStillFailsFast) {
+  payment.charging = [this](const OrderPlaced& order, Step& step) {
+    send<quadrille::Error>(step);
+    return charged_as(order);
+  };
+  place(40);
+  EXPECT_EQ(shop.count<OrderCompleted>(), 40);
+  EXPECT_LT(server.requests().size(), 30U);
+  EXPECT_EQ(shop.listed().size(), server.requests().size());
+}
+
+TEST_F(CaughtOutage, OneStepGoesOnWhileAnotherWaitsForTheSameProvider) {
+  payment.charging = [this](const OrderPlaced& order, Step& step) {
+    if (order.item() == "book") mail.post(step, "/invoices");
+    return charged_as(order);
+  };
+  payment.refunding = [this](const PaymentCharged&, Step& step) {
+    for (int i = 0; i < 3; ++i) send<quadrille::Unknown>(step, i);
+  };
+  place(10);
+  shop.world.advance(2min);
+  place(10, "lamp");
+  EXPECT_EQ(shop.count<OrderCancelled>(), 10);
+  const auto before = server.requests().size();
+  shop.world.advance(1min);
+  EXPECT_LE(server.requests().size() - before, 5U) << "only probes";
+  EXPECT_EQ(shop.away().at("mail").waiting, 10U);
+  server.answer_with(MockProvider::reply(200));
+  shop.world.advance(1min);
+  EXPECT_EQ(shop.count<OrderCompleted>(), 10);
+}
+
 TEST(OutageRamp, DoublesTheCallsEachSecondAfterTheReturn) {
   quadrille::runtime::Outages outages;
   const quadrille::TimePoint start(24h);
