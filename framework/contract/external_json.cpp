@@ -2,6 +2,7 @@
 
 #include "contract/json_message.hpp"
 #include "contract/protobuf_compat.hpp"
+#include "core/json_member.hpp"
 #include "core/lower_case.hpp"
 #include "core/strict_json.hpp"
 #include "core/text_file.hpp"
@@ -10,7 +11,6 @@
 #include <google/protobuf/util/json_util.h>
 #include <nlohmann/json.hpp>
 
-#include <charconv>
 #include <functional>
 #include <sstream>
 
@@ -23,30 +23,68 @@ using nlohmann::json;
 
 using ScalarConversion = std::function<void(json&, const FieldDescriptor&)>;
 
-/// Drops unknown fields, names the others as the .proto file does, and converts each scalar.
-void convert_object(json& object, const Descriptor& type, const ScalarConversion& convert) {
+enum class Direction : std::uint8_t { incoming, outgoing };
+
+/// Drops unknown fields, and converts each scalar. An outgoing field gets its explicit json_name.
+void convert_object(json& object, const Descriptor& type, Direction direction, const ScalarConversion& convert) {
   if (!object.is_object() || type.file()->package() == "google.protobuf") return;
   auto known = json::object();
   for (int i = 0; i < type.field_count(); ++i) {
     const auto& field = *type.field(i);
-    const auto found =
-        object.find(std::string(object.contains(std::string(field.name())) ? field.name() : field.json_name()));
+    const auto name = direction == Direction::incoming ? member_name(object, field) : std::string(field.name());
+    const auto found = object.find(name);
     if (found == object.end()) continue;
     const auto& element = field.is_map() ? *field.message_type()->map_value() : field;
     const auto visit = [&](json& value) {
       if (element.message_type() == nullptr) return convert(value, element);
-      convert_object(value, *element.message_type(), convert);
+      convert_object(value, *element.message_type(), direction, convert);
     };
     if (field.is_map() || (field.is_repeated() && found->is_array()))
       std::ranges::for_each(*found, visit);
     else
       visit(*found);
-    known[field.has_json_name() ? field.json_name() : field.name()] = std::move(*found);
+    known[field.has_json_name() ? std::string(field.json_name()) : name] = std::move(*found);
   }
   object = std::move(known);
 }
 
+/// "on_hold" for "ON_HOLD", "on-hold" and " OnHold ".
+std::string enum_words(std::string_view name) {
+  while (name.starts_with(' ')) name.remove_prefix(1);
+  while (name.ends_with(' ')) name.remove_suffix(1);
+  std::string words;
+  for (const char c : name) {
+    if (c >= 'A' && c <= 'Z' && !words.empty() && words.back() >= 'a' && words.back() <= 'z') words += '_';
+    words += std::string_view("-. /:").find(c) == std::string_view::npos ? c : '_';
+  }
+  return lower_case(words);
+}
+
 }  // namespace
+
+std::string member_name(const json& object, const FieldDescriptor& field) {
+  const auto own = std::string(field.name());
+  const auto renamed = std::string(field.json_name());
+  bool uses_own = object.contains(own) && !(field.has_json_name() && object.contains(renamed));
+  for (int i = 0; uses_own && i < field.containing_type()->field_count(); ++i)
+    uses_own = field.containing_type()->field(i)->json_name() != own;
+  return uses_own ? own : renamed;
+}
+
+const google::protobuf::EnumValueDescriptor* find_enum_value(const google::protobuf::EnumDescriptor& type,
+                                                             const std::string& text) {
+  if (const auto* value = type.FindValueByName(text)) return value;
+  const auto first = enum_words(type.value(0)->name());
+  const bool shows_prefix = first.ends_with("_unspecified") || first.ends_with("_unknown");
+  const auto shown_prefix = shows_prefix ? first.substr(0, first.rfind('_') + 1) : "";
+  for (const auto& prefix : {std::string(), enum_words(type.name()) + "_", shown_prefix})
+    for (const auto& name : {prefix + lower_case(text), prefix + enum_words(text)})
+      for (int i = 0; i < type.value_count(); ++i)
+        if (lower_case(std::string(type.value(i)->name())) == name) return type.value(i);
+  for (int i = 0; i < type.value_count(); ++i)
+    if (std::to_string(type.value(i)->number()) == text) return type.value(i);
+  return nullptr;
+}
 
 json parse_external_json(std::string_view text) {
   if (text.starts_with(utf8_bom)) text.remove_prefix(utf8_bom.size());
@@ -54,16 +92,7 @@ json parse_external_json(std::string_view text) {
 }
 
 const json* find_member(const json& document, const std::string& path) {
-  const auto* value = &document;
-  std::istringstream names(path);
-  for (std::string name; std::getline(names, name, '.');) {
-    std::size_t index = 0;
-    const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), index);
-    const bool is_element = value->is_array() && error == std::errc{} && *end == '\0' && index < value->size();
-    if (!is_element && !value->contains(name)) return nullptr;
-    value = is_element ? &value->at(index) : &value->at(name);
-  }
-  return value;
+  return path.empty() ? &document : quadrille::find_member(document, path);
 }
 
 std::string value_at(const std::string& place, const json& body, const std::map<std::string, std::string>& headers) {
@@ -90,14 +119,12 @@ void read_external_json(const json& body, const std::string& path, google::proto
   const auto* data = find_member(body, path);
   if (data == nullptr) throw JsonError("the body has no member " + path);
   auto object = *data;
-  convert_object(object, *message.GetDescriptor(), [](json& value, const FieldDescriptor& field) {
+  convert_object(object, *message.GetDescriptor(), Direction::incoming, [](json& value, const FieldDescriptor& field) {
     if (field.type() == FieldDescriptor::TYPE_STRING && value.is_number_integer()) value = value.dump();
     const auto* names = field.enum_type();
     if (names == nullptr || !value.is_string()) return;
-    const auto name = lower_case(value.get<std::string>());
-    value = names->value(0)->name();
-    for (int i = 0; i < names->value_count(); ++i)
-      if (lower_case(std::string(names->value(i)->name())) == name) value = std::string(names->value(i)->name());
+    const auto* named = find_enum_value(*names, value.get<std::string>());
+    value = std::string((named != nullptr ? named : names->value(0))->name());
   });
   if (const auto error = read_json_message(object.dump(), message)) throw JsonError(*error);
 }
@@ -110,7 +137,7 @@ json to_external_json(const google::protobuf::Message& message) {
   if (const auto status = google::protobuf::util::MessageToJsonString(message, &text, options); !status.ok())
     throw JsonError(std::string(status.message()));
   auto object = parse_strict_json(text);
-  convert_object(object, *message.GetDescriptor(), [](json& value, const FieldDescriptor& field) {
+  convert_object(object, *message.GetDescriptor(), Direction::outgoing, [](json& value, const FieldDescriptor& field) {
     const bool wide =
         field.cpp_type() == FieldDescriptor::CPPTYPE_INT64 || field.cpp_type() == FieldDescriptor::CPPTYPE_UINT64;
     if (wide && value.is_string()) value = parse_strict_json(value.get<std::string>());

@@ -26,6 +26,13 @@ inline constexpr std::string_view header_place = "header:";
 /// The member at a dotted path, created if necessary; the document itself for an empty path.
 [[nodiscard]] nlohmann::json& member_at(nlohmann::json& document, const std::string& path);
 
+/// The member of `object` that fills a field, which may be absent. An explicit json_name precedes any field's own name.
+[[nodiscard]] std::string member_name(const nlohmann::json& object, const google::protobuf::FieldDescriptor& field);
+
+/// Finds RESULT_ON_HOLD also by "on-hold", "OnHold" or its number. Null if the text names no value.
+[[nodiscard]] const google::protobuf::EnumValueDescriptor* find_enum_value(const google::protobuf::EnumDescriptor& type,
+                                                                           const std::string& text);
+
 /// Reads the object at `path`. Ignores unknown fields and enum names, and accepts integers for string fields.
 void read_external_json(const nlohmann::json& body, const std::string& path, google::protobuf::Message& message);
 

@@ -75,7 +75,8 @@ void check_json_value(const json& value, const FieldDescriptor& field, const std
 
 const FieldDescriptor& field_for_key(const Descriptor& type, const std::string& key, const std::string& path) {
   for (int i = 0; i < type.field_count(); ++i)
-    if (type.field(i)->name() == key || type.field(i)->json_name() == key) return *type.field(i);
+    if (type.field(i)->json_name() == key) return *type.field(i);
+  if (const auto* field = type.FindFieldByName(key)) return *field;
   std::string names;
   for (int i = 0; i < type.field_count(); ++i) names += (i == 0 ? "" : ", ") + std::string(type.field(i)->name());
   throw JsonError("unknown field \"" + path + "\"; " + std::string(type.name()) + " has " +

@@ -27,14 +27,14 @@ bool is_wanted(const NoticeOptions& options, const WebhookBody& body, std::size_
 }
 
 /// A request of another type may have anything in place of the array.
-std::size_t count_elements(const NoticeOptions& options, const WebhookBody& body) {
+std::vector<std::size_t> element_indexes(const NoticeOptions& options, const WebhookBody& body) {
   const auto star = options.data.find('*');
-  if (star == std::string::npos) return 1;
+  if (star == std::string::npos) return {0};
   const auto path = options.data.substr(0, star == 0 ? 0 : star - 1);
-  const auto size = body.size_at(path);
-  if (!size && is_wanted(options, body, 0))
+  const auto indexes = body.indexes_at(path);
+  if (!indexes && is_wanted(options, body, 0))
     throw JsonError((path.empty() ? "the body" : "the member " + path) + " is not an array");
-  return size.value_or(0);
+  return indexes.value_or(std::vector<std::size_t>());
 }
 
 Notice read_notice(const Part& part, const Edge::NoticeRoute& route, const WebhookBody& body, std::size_t index,
@@ -113,9 +113,9 @@ http::Response receive_notices(const Edge& edge, NoticeWorker& worker, const htt
     const WebhookBody body(request);
     for (const auto* route : routes) {
       command.reset(route->command->New());
-      std::size_t count = 0;
-      or_problem([&] { count = count_elements(route->options, body); });
-      for (std::size_t i = 0; i < count; ++i) {
+      std::vector<std::size_t> indexes;
+      or_problem([&] { indexes = element_indexes(route->options, body); });
+      for (const auto i : indexes) {
         if (!is_wanted(route->options, body, i)) continue;
         command->Clear();
         or_problem([&] { by_element.emplace(i, read_notice(context.part, *route, body, i, *command)); });

@@ -7,6 +7,8 @@
 #include "http/routes.hpp"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
 
 namespace quadrille::runtime {
 namespace {
@@ -41,20 +43,76 @@ nlohmann::json parse_form(std::string_view body) {
   return document;
 }
 
-/// A form cannot tell a list of one from a single value, and sends an unset number as an empty text.
-void fit_form(nlohmann::json& object, const google::protobuf::Descriptor& type) {
-  for (int i = 0; object.is_object() && i < type.field_count(); ++i) {
-    const auto& field = *type.field(i);
-    const auto value =
-        object.find(std::string(object.contains(std::string(field.name())) ? field.name() : field.json_name()));
-    if (value == object.end()) continue;
-    if (*value == "" && field.type() != google::protobuf::FieldDescriptor::TYPE_STRING)
-      object.erase(value);
-    else if (field.is_repeated() && value->is_string())
-      *value = nlohmann::json::array({*value});
-    else if (field.message_type() != nullptr && !field.is_repeated())
-      fit_form(*value, *field.message_type());
+/// Of an array, or of an object whose names are all numbers, as `a[0]=x&a[2]=y` makes it. Empty for anything else.
+std::optional<std::vector<std::size_t>> indexes_of(const nlohmann::json& list) {
+  if (!list.is_structured() || list == nlohmann::json::object()) return std::nullopt;
+  std::vector<std::size_t> indexes;
+  for (const auto& item : list.items()) {
+    std::from_chars(item.key().data(), item.key().data() + item.key().size(), indexes.emplace_back());
+    if (std::to_string(indexes.back()) != item.key()) return std::nullopt;
   }
+  std::ranges::sort(indexes);
+  return indexes;
+}
+
+/// An unknown name reads as the first value, which is wrong if that has a meaning of its own, such as PAID.
+void check_enum_name(const std::string& text, const google::protobuf::FieldDescriptor& field) {
+  constexpr std::array placeholders{"unspecified", "unknown", "undefined", "unrecogni", "unhandled", "unset", "not_set",
+                                    "invalid",     "ignore",  "default",   "other",     "none",      "_no_"};
+  const auto first = "_" + lower_case(std::string(field.enum_type()->value(0)->name())) + "_";
+  if (!text.empty() && contract::find_enum_value(*field.enum_type(), text) == nullptr &&
+      std::ranges::none_of(placeholders, [&](const char* word) { return first.find(word) != std::string::npos; }))
+    throw JsonError("field " + std::string(field.name()) +
+                    " has a value that its enum lacks; add it, or begin the enum with an UNSPECIFIED value");
+}
+
+bool fit_object(nlohmann::json& object, const google::protobuf::Descriptor& type, bool is_form);
+
+/// Gives a value the shape of its field, and refuses one that would be read as something else.
+void fit_field(nlohmann::json& value, const google::protobuf::FieldDescriptor& field, bool is_form) {
+  const auto& element = field.is_map() ? *field.message_type()->map_value() : field;
+  const auto fit = [&](nlohmann::json& one) {
+    if (element.enum_type() != nullptr && one.is_string()) check_enum_name(one.get<std::string>(), element);
+    return element.message_type() == nullptr || fit_object(one, *element.message_type(), is_form);
+  };
+  const bool is_list = field.is_repeated() && !field.is_map();
+  if (const auto indexes = indexes_of(value); is_list && value.is_object() && (indexes || value.empty())) {
+    auto list = nlohmann::json::array();
+    for (const auto index : indexes.value_or(std::vector<std::size_t>()))
+      list.push_back(std::move(value[std::to_string(index)]));
+    value = std::move(list);
+  }
+  if (field.is_map() || (is_list && value.is_array()))
+    std::ranges::for_each(value, fit);
+  else if (!fit(value) && is_list)
+    throw JsonError("field " + std::string(field.name()) + " must be an array");
+  else if (is_list && !value.is_null())  // a form cannot tell a list of one from a single value
+    value = nlohmann::json::array({value});
+}
+
+/// Returns false for an object that has none of the fields.
+bool fit_object(nlohmann::json& object, const google::protobuf::Descriptor& type, bool is_form) {
+  if (!object.is_object() || type.file()->package() == "google.protobuf") return true;
+  bool has_field = false;
+  for (int i = 0; i < type.field_count(); ++i) {
+    const auto& field = *type.field(i);
+    // The form's parser has split a json_name that has dots.
+    if (const std::string name(field.json_name()); is_form && !object.contains(name))
+      if (const auto* nested = contract::find_member(object, name)) object[name] = *nested;
+    const auto value = object.find(contract::member_name(object, field));
+    if (value == object.end()) continue;
+    has_field = true;
+    if (is_form && *value == "" && field.type() != google::protobuf::FieldDescriptor::TYPE_STRING) {
+      object.erase(value);
+      object.erase(contract::member_name(object, field));  // or the field's other name would take its place
+    } else {
+      fit_field(*value, field, is_form);
+    }
+  }
+  if (is_form && !has_field && (object.contains("") || indexes_of(object)))
+    throw JsonError("the form has a list in place of one " + std::string(type.name()) +
+                    "; a list needs a repeated field and indexes, as in a[0][b]=1");
+  return has_field;
 }
 
 }  // namespace
@@ -70,17 +128,16 @@ std::string WebhookBody::text_at(const std::string& place) const {
                                                  : contract::value_at(place, document_, request_.headers);
 }
 
-std::optional<std::size_t> WebhookBody::size_at(const std::string& path) const {
+std::optional<std::vector<std::size_t>> WebhookBody::indexes_at(const std::string& path) const {
   const auto* value = contract::find_member(document_, path);
-  if (value != nullptr && !value->is_array()) return std::nullopt;
-  return value == nullptr ? 0 : value->size();
+  return value == nullptr ? std::vector<std::size_t>() : indexes_of(*value);
 }
 
 void WebhookBody::read(const std::string& path, google::protobuf::Message& command) const {
-  const auto* data = is_form_ ? contract::find_member(document_, path) : nullptr;
-  if (data == nullptr) return contract::read_external_json(document_, path, command);
+  const auto* data = contract::find_member(document_, path);
+  if (data == nullptr) throw JsonError("the body has no member " + path);
   auto object = *data;
-  fit_form(object, *command.GetDescriptor());
+  fit_object(object, *command.GetDescriptor(), is_form_);
   try {
     contract::read_external_json(object, "", command);
   } catch (const nlohmann::json::type_error&) {

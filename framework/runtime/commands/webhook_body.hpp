@@ -7,6 +7,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace quadrille::runtime {
 
@@ -18,8 +19,8 @@ class WebhookBody {
 
   /// The string, integer or boolean at a place; empty if there is none.
   [[nodiscard]] std::string text_at(const std::string& place) const;
-  /// The number of elements of the array at a path; 0 if nothing is there, and empty if it is no array.
-  [[nodiscard]] std::optional<std::size_t> size_at(const std::string& path) const;
+  /// The indexes of the array at a path, in order; none if nothing is there, and empty if it is no array.
+  [[nodiscard]] std::optional<std::vector<std::size_t>> indexes_at(const std::string& path) const;
   /// Fills the command from the object at a path.
   void read(const std::string& path, google::protobuf::Message& command) const;
 

@@ -1,12 +1,16 @@
-// A provider's response, and a user's text on its way into a request.
+// A provider's response or webhook, and a user's text on its way into a request.
+#include "contract/external_json.hpp"
 #include "core/json_member.hpp"
 #include "core/percent_encoding.hpp"
+#include "core/strict_json.hpp"
 #include "core/utf8.hpp"
 #include "provider/masking.hpp"
 #include "provider/outcome.hpp"
+#include "support/webhook_command.hpp"
 #include "unit/fuzz/promise.hpp"
 
 #include <cstdint>
+#include <regex>
 
 using namespace quadrille;
 
@@ -46,6 +50,26 @@ void build_request(const std::string& text) try {
   fuzz::expect(error.disposition() == Disposition::park, "a request that cannot be sent is parked");
 }
 
+void receive_webhook(const std::string& text) {
+  const auto fields_in = [](const std::string& body) {
+    return contract::to_external_json(*support::read_webhook(body));
+  };
+  nlohmann::json fields;
+  try {
+    static_cast<void>(runtime::WebhookBody(support::webhook_request(text)).indexes_at("parts"));
+    fields = fields_in(text);
+  } catch (const JsonError&) {
+    return;
+  }
+  fuzz::expect(fields_in(fields.dump()) == fields, "JSON keeps each field");
+  // A form cannot quote a dot or a bracket in the key of a map, and it limits the depth and the numbers of an enum.
+  const auto form = provider::form_of(fields, false);
+  if (form.find("notes") != std::string::npos || form.size() > 4000 ||
+      std::regex_search(form, std::regex("(result|kinds)[^=&]*=[-0-9]")))
+    return;
+  fuzz::expect(fields_in(form) == fields, "a form means the same as JSON");
+}
+
 }  // namespace
 
 // NOLINTNEXTLINE(readability-identifier-naming): libFuzzer's name
@@ -53,5 +77,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string input(reinterpret_cast<const char*>(data), size);
   judge_response(input);
   build_request(input);
+  receive_webhook(input);
   return 0;
 }
