@@ -59,6 +59,13 @@ TEST_F(Catalog, FirstFormatListsProducersAndConsumers) {
   EXPECT_EQ(edges(), (Edges{"Lending>Billing Overdue", "Lending>Mail Overdue"}));
 }
 
+TEST_F(Catalog, AProducerWithAVersionIsTheExistingService) {
+  library();
+  page("events/Overdue/index.md",
+       "id: Overdue\nproducers: lending-0.0.1\nconsumers: [billing-latest, billing-2.0.0-rc.1, billing-2]");
+  EXPECT_EQ(edges(), (Edges{"Lending>billing Overdue", "billing>Lending Paid", "Lending>billing-2 Overdue"}));
+}
+
 TEST_F(Catalog, OnlyTheNewestVersionOfAPageCounts) {
   library();
   page("services/lending/versioned/0.1.0/index.md", "id: lending\nversion: 0.1.0\nsends: [Old]");

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <regex>
 
 namespace quadrille::asyncapi {
 namespace {
@@ -53,6 +54,13 @@ std::vector<unsigned long> version_numbers(const Value& page) {
   for (const auto& part : split_words(page["version"].text()))
     numbers.push_back(std::strtoul(part.c_str(), nullptr, 10));
   return numbers;
+}
+
+/// The ID of ID-1.2.0, ID-1.x or ID-latest.
+std::string without_version(const std::string& reference) {
+  static const std::regex version(R"(-(latest$|[v^~]?\d{1,9}\.[\dx]))");
+  std::smatch found;
+  return std::regex_search(reference, found, version) ? found.prefix().str() : reference;
 }
 
 /// EventCatalog ignores these keys too, but their author has meant connections.
@@ -168,7 +176,11 @@ void Catalog::add_service(const Page& page, System& system) {
 void Catalog::add_message_page(const Page& page, System& system) {
   for (const bool sent : {true, false})
     for (const auto& [service, entry] : pointers(page.root[sent ? "producers" : "consumers"], page)) {
-      const auto& name = service_names_.try_emplace(comparable(service), service).first->second;
+      auto id = comparable(service);
+      if (const auto bare = comparable(without_version(service));
+          !service_names_.contains(id) && service_names_.contains(bare))
+        id = bare;
+      const auto& name = service_names_.try_emplace(id, service).first->second;
       add_use(system.application(name, entry.location()), sent, page.id, entry, system);
     }
 }
