@@ -34,6 +34,19 @@ TEST_F(ObservedSystem, SavedDocumentsAreValidAndGiveTheSamePicture) {
   EXPECT_EQ(complaints("asyncapi", {at("saved/billing.json")}), "");
 }
 
+TEST_F(ObservedSystem, ReplayFindsAWholeIdInABinaryPayload) {
+  start();
+  stream_of("SHOP", "shop.>");
+  ask({"shop.protobuf", {}, "\n\4o-17\x10\xff\1"});
+  ask({"shop.tagged", {}, "\n\4o-172\1x"});  // 2 is the tag of field 6
+  ask({"shop.msgpack", {}, "\x91\xa4o-17"});
+  ask({"shop.wrapped", {}, R"({"specversion": "1.0", "type": "shop.wrapped", "data_base64": "CgRvLTE3"})"});
+  ask({"shop.other", {}, "\n\5o-171\x12\5no-17\xff"});
+  const auto answer = tool({"replay", "o-17", "--nats-url", url()});
+  expect_answer(answer, 0, {"shop.protobuf", "shop.tagged", "shop.msgpack", "shop.wrapped"});
+  EXPECT_THAT(answer.output, Not(HasSubstr("shop.other")));
+}
+
 TEST_F(ObservedSystem, SubjectsAndFiltersGiveTheEdgesWithoutHeaders) {
   start();
   stream("JOBS", {{"subjects", json::array({"jobs.*"})}, {"retention", "workqueue"}});

@@ -76,8 +76,10 @@ class MessagePrinter {
       sample.correlation = sample.key.empty() ? sample.trace : sample.key;
     }
     const auto is_wanted = [&](const auto& identifier) { return passes(options_.keys, {identifier.second.c_str()}); };
+    const auto is_in_bytes = [&](const std::string& key) { return fields.has_in_bytes(key); };
     if (!passes(options_.keys, {sample.key.c_str(), sample.correlation.c_str(), sample.id.c_str()}) &&
-        (own || !options_.correlate.empty() || std::ranges::none_of(fields.identifiers(), is_wanted)))
+        (own || !options_.correlate.empty() ||
+         (std::ranges::none_of(fields.identifiers(), is_wanted) && std::ranges::none_of(options_.keys, is_in_bytes))))
       return;
     ++shown_;
     if (!payload) payload = own ? decoded(message) : message.payload;

@@ -198,6 +198,20 @@ std::string MessageFields::value(const std::string& names) const {
   return "";
 }
 
+bool MessageFields::has_in_bytes(const std::string& id) const {
+  constexpr std::size_t unique_length = 26;  // of a ULID; no other id contains one this long by chance
+  const bool is_json = document_.is_structured() || message_.payload.starts_with('{');
+  const auto bytes = is_json ? from_base64(member_text(document_, "data_base64")).value_or("") : message_.payload;
+  const auto is_of_id = [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_'; };
+  for (auto at = bytes.find(id); !id.empty() && at != std::string::npos; at = bytes.find(id, at + 1)) {
+    const auto before = static_cast<unsigned char>(at == 0 ? '\0' : bytes[at - 1]);
+    // The tag of the next field can look like a letter, so a length before the value counts too.
+    if (id.size() >= unique_length || before == id.size()) return true;
+    if (!is_of_id(before) && !is_of_id(static_cast<unsigned char>(bytes[at + id.size()]))) return true;
+  }
+  return false;
+}
+
 nlohmann::json read_content(std::string_view payload) { return content_of(json_or_discarded(payload)); }
 
 std::string find_identifier(const Texts& identifiers, const std::string& name) {

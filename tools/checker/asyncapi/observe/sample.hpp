@@ -41,6 +41,8 @@ class MessageFields {
   /// The first value that one of the names has, or empty. `names` is separated by commas. A name is a header, a dotted
   /// path or JSON pointer in the payload or its data, or subject:N for the Nth token of the subject.
   [[nodiscard]] std::string value(const std::string& names) const;
+  /// Whether a payload that is not JSON, such as Protobuf, has this text as a whole value.
+  [[nodiscard]] bool has_in_bytes(const std::string& id) const;
 
  private:
   /// By name without case, punctuation and the prefix X-. The attributes of a CloudEvent have the prefix ce.
