@@ -35,25 +35,31 @@ std::vector<checker::Graph::Node> or_outside(const std::vector<checker::Graph::N
 
 }  // namespace
 
-Cycles::Cycles(const checker::Graph& graph) : graph_(graph) {
-  std::vector<checker::Finding> findings;
-  checker::check_cycles({graph, {}, findings});
+Cycles::Cycles(const checker::Graph& graph, std::vector<checker::Finding> findings) : graph_(graph) {
+  if (findings.empty()) checker::check_cycles({graph, {}, findings});
   for (std::size_t i = 0; i < findings.size(); ++i) {
     const auto& code = findings[i].code;
     for (const auto& name : findings[i].about) {
       if (code == "QDR142") circles_of_service_[name].push_back(i);
-      if (code == "QDR140" || code == "QDR141" || code == "QDR143") loops_of_step_[name].push_back(i);
+      if (code != "QDR140" && code != "QDR141" && code != "QDR143") continue;
+      loops_of_step_[name].push_back(i);
+      if (code != "QDR140" || findings[i].severity == checker::Severity::error)
+        proven_loops_of_step_[name].push_back(i);
     }
   }
 }
 
+Cycle Cycles::loop_between(const std::string& from, const std::string& to) const {
+  if (share_a_cycle(proven_loops_of_step_, from, to)) return Cycle::loop;
+  return share_a_cycle(loops_of_step_, from, to) ? Cycle::possible : Cycle::none;
+}
+
 void Cycles::mark(Drawing& steps) const {
-  for (auto& edge : steps.edges)
-    if (share_a_cycle(loops_of_step_, edge.from, edge.to)) edge.cycle = Cycle::loop;
+  for (auto& edge : steps.edges) edge.cycle = loop_between(edge.from, edge.to);
 }
 
 Cycle Cycles::between(checker::Graph::Node from, checker::Graph::Node event, checker::Graph::Node to) const {
-  if (share_a_cycle(loops_of_step_, graph_.label(from), graph_.label(to))) return Cycle::loop;
+  if (const auto loop = loop_between(graph_.label(from), graph_.label(to)); loop != Cycle::none) return loop;
   const auto& sender = graph_.step(from).participant;
   const auto& receiver = graph_.step(to).participant;
   const bool depends = sender != receiver && graph_.event(event).command_to.empty();

@@ -10,7 +10,8 @@ namespace quadrille::graph {
 /// Knows which connections are part of a cycle that `check` reports.
 class Cycles {
  public:
-  explicit Cycles(const checker::Graph& graph);
+  /// Without `findings`, it runs the rules about cycles itself.
+  explicit Cycles(const checker::Graph& graph, std::vector<checker::Finding> findings = {});
 
   /// Marks the message loops in a drawing of steps.
   void mark(Drawing& steps) const;
@@ -20,9 +21,12 @@ class Cycles {
   [[nodiscard]] std::vector<checker::Graph::Node> representatives(const std::vector<checker::Graph::Node>& steps) const;
 
  private:
+  [[nodiscard]] Cycle loop_between(const std::string& from, const std::string& to) const;
+
   const checker::Graph& graph_;
-  // Both hold the numbers of the findings that name a step or a service.
+  // These hold the numbers of the findings that name a step or a service.
   std::map<std::string, std::vector<std::size_t>> loops_of_step_;
+  std::map<std::string, std::vector<std::size_t>> proven_loops_of_step_;
   std::map<std::string, std::vector<std::size_t>> circles_of_service_;
 };
 

@@ -15,7 +15,9 @@ Drawing draw_declared_flow(const checker::Graph& graph, const checker::SagaView&
 }
 
 std::vector<Emission> emissions(const checker::Graph& graph, const Edge& edge) {
-  const auto is_start_of_edge = [&](checker::Graph::Node step) { return graph.label(step) == edge.from; };
+  const auto is_start_of_edge = [&](checker::Graph::Node step) {
+    return graph.label(step) == edge.from || std::ranges::count(edge.folded, graph.label(step)) > 0;
+  };
   std::vector<Emission> found;
   for (const auto event : edge.events) {
     // In an orchestrated saga, a node may stand for a step of another name.

@@ -40,6 +40,7 @@ const char* look(Kind kind) {
       {Kind::ending, "shape=ellipse, fillcolor=\"#f2f2f2\", peripheries=2"},
       {Kind::message, "shape=note, fillcolor=\"#fff6d6\""},
       {Kind::group, "shape=folder, fillcolor=\"#d5e1f5\""},
+      {Kind::mark, "shape=plaintext, style=\"\""},
       {Kind::outside, "shape=plaintext, style=\"\""}};
   return looks.at(kind);
 }

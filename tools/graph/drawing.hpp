@@ -22,9 +22,13 @@ enum class Kind {
   outside,
   message,
   group,
+  mark,      ///< a text without a box; see Mark
   decision,  ///< a query that chooses between events
   ending     ///< of an observed saga, which may be a success or a failure
 };
+
+/// Where a mark stands in relation to its step. Using all sides keeps a picture narrow.
+enum class Side { above, beside, below };
 
 struct Node {
   std::string id;  ///< unique; any text
@@ -35,6 +39,8 @@ struct Node {
   bool joins = false;      ///< the step needs all of its incoming events
   int row = -1;            ///< nodes of one row stand side by side; -1 leaves the row to the layout
   std::string frame = {};  ///< nodes with the same one stand together in a frame with this title
+  std::vector<std::string> folded = {};  ///< the ids of further steps that it stands for
+  Side side = Side::above;
 };
 
 enum class Line {
@@ -49,6 +55,7 @@ enum class Line {
 enum class Cycle {
   none,
   dependency,  ///< the two services depend on each other, directly or through others
+  possible,    ///< a loop that rests on a guess
   loop,        ///< the message can cause itself again
 };
 
@@ -61,7 +68,11 @@ struct Edge {
   std::vector<checker::Graph::Node> events = {};
   Cycle cycle = Cycle::none;
   bool usual = false;  ///< part of the most frequent path of an observed saga
+  std::vector<std::string> folded = {};  ///< the ids of further steps whose events it carries
 };
+
+/// Whether a saga is shown as its author wrote it, or with all generated steps.
+enum class Steps { written, expanded };
 
 /// Where a node of a tree hangs.
 struct Branch {
@@ -138,6 +149,6 @@ enum class Style {
 [[nodiscard]] std::string as_pdf(const Drawing& drawing);
 
 /// A saga for a terminal: the happy path as a chain, then what happens after each failure and each time-out.
-[[nodiscard]] std::string as_outline(const checker::Graph& graph, const checker::SagaView& saga);
+[[nodiscard]] std::string as_outline(const checker::Graph& graph, const checker::SagaView& saga, Steps steps);
 
 }  // namespace quadrille::graph

@@ -207,6 +207,12 @@ void LayeredGraph::write_edges(std::ostream& dot, const Part& part, const std::v
     const auto from = station(ends_[i].first);
     const auto to = station(ends_[i].second);
     const bool labelled = !sizes_.edges[i].lines.empty();
+    if (const auto at = drawing_.nodes[ends_[i].first].side;
+        at != Side::above && !labelled && sizes_.lanes.empty() && !has_rows(drawing_)) {
+      write_line(dot, {from.name, to.level + 1}, to, "e" + std::to_string(i),
+                 at == Side::beside ? ",minlen=0" : ",minlen=2");
+      continue;
+    }
     const int side = below_sender.contains(label_of_[i]) ? 1 : -1;
     const Station label{"c" + std::to_string(label_of_[i]), from.level + (is_in_row(i) ? 0 : side)};
     if (straight_.contains(i) && sizes_.lanes.empty())

@@ -44,7 +44,7 @@ Shape shape(Kind kind) {
       {Kind::retriable, {"(", ")"}},   {Kind::compensation, {"[/", "/]"}}, {Kind::decision, {"{", "}"}},
       {Kind::observer, {"([", "])"}},  {Kind::done, {"((", "))"}},         {Kind::undone, {"((", "))"}},
       {Kind::outside, {"[", "]"}},     {Kind::message, {">", "]"}},        {Kind::group, {"[[", "]]"}},
-      {Kind::query, {"[\\", "/]"}}, {Kind::ending, {"([", "])"}}};
+      {Kind::query, {"[\\", "/]"}},    {Kind::ending, {"([", "])"}},       {Kind::mark, {"[", "]"}}};
   return shapes.at(kind);
 }
 
@@ -70,6 +70,7 @@ std::string as_mermaid(const Drawing& drawing) {
     const auto [open, close] = shape(node.kind);
     text += "  " + id + open + label({node.subtitle.empty() ? node.title : node.title + " (" + node.subtitle + ")"}) +
             close + "\n";
+    if (node.kind == Kind::mark) text += "  style " + id + " fill:none,stroke:none\n";
   }
   for (const auto& edge : drawing.edges)
     text += "  " + ids.at(edge.from) + (edge.usual ? " ==>" : arrow(edge.line)) +

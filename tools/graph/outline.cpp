@@ -1,5 +1,6 @@
 #include "core/time_text.hpp"
-#include "graph/drawing.hpp"
+#include "graph/folding.hpp"
+#include "history/generated_steps.hpp"
 
 #include <algorithm>
 #include <set>
@@ -13,7 +14,7 @@ using checker::SagaView;
 /// Writes one saga; remembers what it has told.
 class Outline {
  public:
-  Outline(const Graph& graph, const SagaView& saga) : graph_(graph), saga_(saga) {}
+  Outline(const Graph& graph, const SagaView& saga, Steps steps) : graph_(graph), saga_(saga), steps_(steps) {}
 
   std::string write() {
     text_ = "saga " + saga_.name + "\n\n";
@@ -21,13 +22,25 @@ class Outline {
     for (const auto node : saga_.nodes)
       if (!graph_.is_step(node) && graph_.event(node).failure) failure(node);
     for (const auto node : saga_.nodes)
-      if (graph_.is_step(node) && graph_.step(node).start == contract::Start::timer) timer(node);
+      if (graph_.is_step(node) && graph_.step(node).start == contract::Start::timer && !is_folded(node)) timer(node);
+    if (steps_ == Steps::written)
+      for (const auto& mark : marks_of(graph_, saga_)) add_mark(mark);
     besides();
     return text_;
   }
 
  private:
   static constexpr std::size_t step_width = 22;
+
+  [[nodiscard]] bool is_folded(Graph::Node step) const {
+    return steps_ == Steps::written && history::generated(graph_, step);
+  }
+
+  void add_mark(const Mark& mark) {
+    text_ += "\n  " + mark.node.title + (mark.node.subtitle.empty() ? "" : " (" + mark.node.subtitle + ")") + ": " +
+             graph_.label(mark.target) + ending(mark.target) + "\n";
+    if (!graph_.is_step(mark.target)) chain("    ", to_end({mark.target}));
+  }
 
   [[nodiscard]] std::string ending(Graph::Node event) const {
     return saga_.is_end(event) ? "  => " + end_name(graph_.event(event), saga_.name) : "";
@@ -82,6 +95,7 @@ class Outline {
   void failure(Graph::Node event) {
     std::string sayers;
     for (const auto step : graph_.before(event)) {
+      if (is_folded(step)) continue;
       sayers += (sayers.empty() ? "" : " or ") + graph_.label(step);
       tell(step, event);
     }
@@ -153,6 +167,7 @@ class Outline {
   void besides() {
     std::string lines;
     for (const auto step : in_flow_order(graph_, saga_)) {
+      if (is_folded(step)) continue;
       const auto start = "    " + start_of(step) + ": " + graph_.label(step);
       if (graph_.step(step).emits().empty() && !told_steps_.contains(step)) lines += start + "   (emits nothing)\n";
       for (const auto event : graph_.next(step))
@@ -164,6 +179,7 @@ class Outline {
 
   const Graph& graph_;
   const SagaView& saga_;
+  Steps steps_;
   std::string text_;
   std::set<std::pair<Graph::Node, Graph::Node>> told_;  ///< steps, each with an event it says
   std::set<Graph::Node> told_steps_;
@@ -171,6 +187,8 @@ class Outline {
 
 }  // namespace
 
-std::string as_outline(const Graph& graph, const SagaView& saga) { return Outline(graph, saga).write(); }
+std::string as_outline(const Graph& graph, const SagaView& saga, Steps steps) {
+  return Outline(graph, saga, steps).write();
+}
 
 }  // namespace quadrille::graph

@@ -63,13 +63,16 @@ Drawing present(Drawing drawing, const Presentation& presentation) {
   if (drawing.nodes.empty() || (!presentation.hide_failures && !presentation.hide_timeouts)) return drawing;
   std::set<std::string> roots{drawing.nodes.front().id};
   for (const auto& node : drawing.nodes)
-    if (std::ranges::count(drawing.edges, node.id, &Edge::to) == 0) roots.insert(node.id);
+    if (node.kind != Kind::mark && std::ranges::count(drawing.edges, node.id, &Edge::to) == 0) roots.insert(node.id);
   auto hidden = reachable_from(drawing, roots);
   std::erase_if(drawing.edges, [&](const Edge& edge) { return presentation.hides(edge); });
   for (const auto& id : reachable_from(drawing, roots)) hidden.erase(id);
   std::erase_if(drawing.nodes, [&](const Node& node) { return hidden.contains(node.id); });
   std::erase_if(drawing.edges,
                 [&](const Edge& edge) { return hidden.contains(edge.from) || hidden.contains(edge.to); });
+  std::erase_if(drawing.nodes, [&](const Node& node) {
+    return node.kind == Kind::mark && std::ranges::count(drawing.edges, node.id, &Edge::from) == 0;
+  });
   return drawing;
 }
 

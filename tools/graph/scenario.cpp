@@ -1,6 +1,7 @@
 #include "graph/scenario.hpp"
 
 #include "graph/loops.hpp"
+#include "history/generated_steps.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -105,6 +106,14 @@ class Play {
 
   void perform(NodeIndex node) {
     const auto& step = graph_.step(node);
+    const auto has_won = [&](NodeIndex rival) {
+      const auto origin = history::generated(graph_, rival);
+      return origin && origin->role == history::Generated::Role::cancel && origin->written == node;
+    };
+    if (step.kind == v1::PIVOT && std::ranges::any_of(seen_, has_won)) {
+      seen_.erase(node);
+      return;
+    }
     if (step.timeout && node != timer_) scenario_.beats.push_back({Beat::Kind::timer, node, -1, {node}, {}});
     if (graph_.is_awaited(node)) scenario_.beats.push_back({Beat::Kind::command, -1, -1, {node}, {}});
     for (const auto& group : step.outcomes) {
@@ -189,7 +198,10 @@ std::vector<NodeIndex> events_before(const Graph& graph, const checker::SagaView
 
 }  // namespace
 
-std::vector<Scenario> scenarios(const Graph& graph, const checker::SagaView& saga) {
+std::vector<Scenario> scenarios(const Graph& graph, const checker::SagaView& saga, Steps steps) {
+  const auto origin_of = [&](NodeIndex step) {
+    return steps == Steps::written ? history::generated(graph, step) : std::nullopt;
+  };
   std::vector<Scenario> all;
   all.push_back(Play(graph, saga).run("happy path"));
   for (const auto node : saga.nodes) {
@@ -208,18 +220,20 @@ std::vector<Scenario> scenarios(const Graph& graph, const checker::SagaView& sag
       for (std::size_t i = 1; i < way.size(); ++i)
         if (graph.is_step(way[i]) && graph.step(way[i]).start == contract::Start::timer)
           play.hang_after(way[i - 1], way[i]);
-      all.push_back(play.run(graph.event(event).short_name + " by " + graph.label(node)));
+      const auto origin = origin_of(node);
+      all.push_back(play.run(graph.event(event).short_name + " by " + (origin ? origin->name : graph.label(node))));
     }
   }
   for (const auto node : saga.nodes) {
     if (!graph.is_step(node) || graph.step(node).start != contract::Start::timer || graph.by_person(node)) continue;
     const auto arming = graph.step_of(graph.step(node).service, graph.step(node).timeout->armed_by);
-    if (arming < 0 || !saga.nodes.contains(arming)) continue;
+    if (arming < 0 || !saga.nodes.contains(arming) || origin_of(node)) continue;
     Play play(graph, saga);
     play.choose(events_before(graph, saga, arming));
     play.hang_after(arming, node);
     all.push_back(play.run("time-out " + graph.label(node)));
   }
+  for (auto& scenario : all) scenario.steps = steps;
   return all;
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "checker/graph.hpp"
+#include "graph/drawing.hpp"
 
 #include <string>
 #include <vector>
@@ -26,9 +26,11 @@ struct Scenario {
   std::string name;  ///< `happy path`, `PaymentDeclined by payment.Authorize`, `time-out order.GiveUp`
   std::vector<Beat> beats;
   std::vector<checker::Graph::Node> nodes;  ///< steps and events that take part, ascending
+  Steps steps = Steps::expanded;
 };
 
-[[nodiscard]] std::vector<Scenario> scenarios(const checker::Graph& graph, const checker::SagaView& saga);
+[[nodiscard]] std::vector<Scenario> scenarios(const checker::Graph& graph, const checker::SagaView& saga,
+                                              Steps steps = Steps::expanded);
 
 /// A sequence diagram of Mermaid. Throws std::runtime_error with a way out where it is over Mermaid's limits.
 [[nodiscard]] std::string as_mermaid(const checker::Graph& graph, const Scenario& scenario);

@@ -1,7 +1,9 @@
+#include "core/short_name.hpp"
 #include "core/time_text.hpp"
 #include "graph/drawing.hpp"
 #include "graph/mermaid_limits.hpp"
 #include "graph/scenario.hpp"
+#include "history/generated_steps.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -27,6 +29,7 @@ class Writer {
 
   /// Participants in order of appearance, then the beats.
   std::string write(const Scenario& scenario) {
+    is_folded_ = scenario.steps == Steps::written;
     for (const auto& beat : scenario.beats) {
       if (beat.kind == Beat::Kind::command) actor("client", true);
       if (beat.from >= 0) actor(participant(beat.from), false);
@@ -38,6 +41,13 @@ class Writer {
 
  private:
   [[nodiscard]] std::string participant(NodeIndex step) const { return graph_.step(step).participant; }
+
+  [[nodiscard]] std::string step_name(NodeIndex node) const {
+    const auto& step = graph_.step(node);
+    if (is_folded_ && step.start == contract::Start::command) return short_name(step.input);
+    const auto origin = is_folded_ ? history::generated(graph_, node) : std::nullopt;
+    return origin ? origin->name : step.name;
+  }
 
   void actor(const std::string& name, bool person) {
     if (std::ranges::find(actors_, name) != actors_.end()) return;
@@ -70,11 +80,10 @@ class Writer {
     switch (beat.kind) {
       case Beat::Kind::command:
         line(id("client") + dialect_.message + id(participant(beat.to.front())) + ": " +
-             dialect_.text(graph_.step(beat.to.front()).name));
+             dialect_.text(step_name(beat.to.front())));
         return;
       case Beat::Kind::timer:
-        note(beat.from,
-             "after " + duration_text(graph_.step(beat.from).timeout->after) + ": " + graph_.step(beat.from).name);
+        note(beat.from, "after " + duration_text(graph_.step(beat.from).timeout->after) + ": " + step_name(beat.from));
         return;
       case Beat::Kind::end:
         note(beat.from, end_name(graph_.event(beat.event)));
@@ -89,6 +98,7 @@ class Writer {
     if (!beat.otherwise.empty()) open("alt", graph_.event(beat.event).short_name);
     auto hearers = again(beat, beat.event);
     hearers.insert(hearers.begin(), beat.to.begin(), beat.to.end());
+    std::erase_if(hearers, [&](NodeIndex step) { return is_folded_ && graph_.is_awaited(step); });
     deliver(beat.from, beat.event, hearers);
     for (const auto other : beat.otherwise) {
       next("else", graph_.event(other).short_name);
@@ -118,7 +128,7 @@ class Writer {
       const auto step = to[i];
       if (to.size() > 1) i == 0 ? open("par", graph_.label(step)) : next(dialect_.branch, graph_.label(step));
       line(id(participant(from)) + dialect_.message + id(participant(step)) + ": " +
-           dialect_.text(event + " (" + graph_.step(step).name + ")"));
+           dialect_.text(event + " (" + step_name(step) + ")"));
     }
     if (to.size() > 1) close();
   }
@@ -127,6 +137,7 @@ class Writer {
   const Dialect& dialect_;
   std::vector<std::string> actors_;
   std::string text_;
+  bool is_folded_ = false;
   std::size_t depth_ = 0;
 };
 

@@ -68,6 +68,7 @@ Box size_of(Kind kind, std::string_view title, std::string_view subtitle) {
     at = end + 1;
   }
   if (is_terminal(kind)) return {0, 0, width + 32, lines * line_height + 14};
+  if (kind == Kind::mark) return {0, 0, width + 4, lines * line_height + 6};
   if (kind == Kind::message) return {0, 0, width + 16, lines * line_height + 10};
   return {0, 0, std::max(width + 22, 104.0), std::max(lines, 2.0) * line_height + 12};
 }
@@ -120,6 +121,8 @@ const char* name_of(Kind kind) {
       return "outside";
     case Kind::message:
       return "message";
+    case Kind::mark:
+      return "inlet";
     case Kind::group:
       return "group";
   }

@@ -33,6 +33,16 @@ std::string open_group(const std::string& look, const std::string& data, const s
   return "<g class=\"" + look + "\"" + data + "><title>" + escaped(title) + "</title>";
 }
 
+std::string joined(const std::vector<std::string>& texts) {
+  std::string result;
+  for (const auto& text : texts) result += (result.empty() ? "" : ", ") + text;
+  return result;
+}
+
+std::string folded_data(const std::vector<std::string>& steps) {
+  return steps.empty() ? "" : " data-folded=\"" + escaped(joined(steps)) + "\"";
+}
+
 std::string extra_class(const std::string& name) { return name.empty() ? "" : " " + name; }
 
 std::string draw_lane(const Swimlane& lane, bool is_column) {
@@ -51,7 +61,7 @@ PlacedPiece paint_node(const Node& node, const PlacedNode& placed, Pieces& piece
     const auto lines = std::ranges::count(placed.title, '\n') + (placed.subtitle.empty() ? 1 : 2);
     double y = (box.height - placed.lists - line_height * static_cast<double>(lines)) / 2 + 11.5;
     auto text = open_group(std::string("node ") + name_of(node.kind) + extra_class(node.state),
-                           " data-node=\"" + escaped(node.id) + "\"",
+                           " data-node=\"" + escaped(node.id) + "\"" + folded_data(node.folded),
                            node.subtitle.empty() ? node.title : node.title + " (" + node.subtitle + ")") +
                 path("border", border(node.kind, box));
     std::istringstream title(placed.title + "\n");
@@ -61,14 +71,8 @@ PlacedPiece paint_node(const Node& node, const PlacedNode& placed, Pieces& piece
     return text + "</g>\n";
   };
   return {pieces.get(draw, "node", name_of(node.kind), node.state, node.id, node.title, node.subtitle, placed.title,
-                     placed.subtitle, width, height, tenths(placed.lists)),
+                     placed.subtitle, width, height, tenths(placed.lists), node.folded),
           tenths(placed.box.x), tenths(placed.box.y)};
-}
-
-std::string joined(const std::vector<std::string>& texts) {
-  std::string result;
-  for (const auto& text : texts) result += (result.empty() ? "" : ", ") + text;
-  return result;
 }
 
 std::string sentence(const Edge& edge) {
@@ -77,6 +81,7 @@ std::string sentence(const Edge& edge) {
 }
 
 const char* cycle_class(Cycle cycle) {
+  if (cycle == Cycle::possible) return " possible loop";
   return cycle == Cycle::loop ? " loop" : cycle == Cycle::dependency ? " cycle" : "";
 }
 
@@ -89,12 +94,14 @@ PlacedPiece paint_edge_title(const Edge& edge, const PlacedEdge& placed, bool we
   const char* emphasis = placed.listed ? " listed" : placed.happy ? " happy" : "";
   const char* weight = weighted ? weight_class(edge) : "";
   const auto draw = [&] {
-    return open_group(std::string("edge ") + name_of(edge.line) + emphasis + extra_class(edge.state) +
-                          cycle_class(edge.cycle) + weight,
-                      " data-from=\"" + escaped(edge.from) + "\" data-to=\"" + escaped(edge.to) + "\"", sentence(edge));
+    return open_group(
+        std::string("edge ") + name_of(edge.line) + emphasis + extra_class(edge.state) + cycle_class(edge.cycle) +
+            weight,
+        " data-from=\"" + escaped(edge.from) + "\" data-to=\"" + escaped(edge.to) + "\"" + folded_data(edge.folded),
+        sentence(edge));
   };
   return {pieces.get(draw, "edge", name_of(edge.line), emphasis, edge.state, cycle_class(edge.cycle), weight, edge.from,
-                     edge.to, edge.labels)};
+                     edge.to, edge.labels, edge.folded)};
 }
 
 PlacedPiece paint_arrow(const PlacedEdge& edge, bool halo, Pieces& pieces) {
@@ -205,6 +212,8 @@ Legend draw_legend(const Drawing& drawing, const Layout& layout) {
   if (std::ranges::count(drawing.edges, Cycle::dependency, &Edge::cycle) > 0)
     add_line("forward cycle", "dependency cycle");
   if (std::ranges::count(drawing.edges, Cycle::loop, &Edge::cycle) > 0) add_line("forward loop", "message loop");
+  if (std::ranges::count(drawing.edges, Cycle::possible, &Edge::cycle) > 0)
+    add_line("forward possible loop", "possible loop");
   if (layout.weighted && std::ranges::any_of(drawing.edges, [](const Edge& edge) { return *weight_class(edge) != 0; }))
     add_note("Wider lines carry more messages.");
   if (const auto* note = note_on_labels(drawing, layout)) add_note(note);
@@ -262,7 +271,7 @@ std::vector<PlacedPiece> paint(const Drawing& drawing, const Layout& layout, Sty
       const auto& placed = layout.edges[i];
       if (placed.listed || (edge.cycle != Cycle::none) != of_cycle) continue;
       picture.push_back(paint_edge_title(edge, placed, layout.weighted, pieces));
-      picture.push_back(paint_arrow(placed, edge.cycle == Cycle::loop, pieces));
+      picture.push_back(paint_arrow(placed, edge.cycle >= Cycle::possible, pieces));
       picture.push_back(paint_label(placed, pieces));
     }
   for (std::size_t i = 0; i < drawing.nodes.size(); ++i)

@@ -34,8 +34,10 @@ constexpr const char* geometry_rules =
 .drawing .pivot .border{stroke-width:2.2}
 .drawing .compensation .border{stroke-dasharray:6 3}
 .drawing .outside .title,.drawing .message .title{font-weight:normal}
+.drawing .inlet .title{font-weight:normal;font-style:italic}
 .drawing .edge .line{fill:none;stroke-width:1.3}
 .drawing .halo{fill:none;stroke-width:9;stroke-opacity:.28}
+.drawing .possible .halo{stroke-dasharray:6 6}
 .drawing .failure .line{stroke-dasharray:7 4}
 .drawing .timer .line{stroke-dasharray:2 4;stroke-linecap:round;stroke-width:1.7}
 .drawing .assumed .line{stroke-dasharray:4 4}
@@ -73,6 +75,7 @@ constexpr const char* colour_rules = R"(.drawing .paper{fill:$paper}
 .drawing .message .border{fill:$paper;stroke:$line}
 .drawing .group .border{fill:$group}
 .drawing .outside .border{fill:$grey;stroke:$faint}
+.drawing .inlet .border{fill:$paper;stroke:none}
 .drawing .edge .line{stroke:$line}
 .drawing .edge .head{fill:$line}
 .drawing .cycle .line,.drawing .loop .line,.drawing .halo,.drawing .cyclic .border{stroke:$cycle}

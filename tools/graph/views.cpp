@@ -1,6 +1,7 @@
 #include "graph/views.hpp"
 
 #include "checker/rule_book.hpp"
+#include "graph/folding.hpp"
 #include "graph/orchestrated.hpp"
 #include "graph/shape.hpp"
 #include "graph/shortest_cycle.hpp"
@@ -33,7 +34,7 @@ Views::Views(const checker::Graph& graph, const ViewOptions& options)
       asyncapi_(options.asyncapi),
       is_grouping_chosen_(!options.group_by.empty()),
       assumed_(options.assumed),
-      cycles_(graph),
+      cycles_(graph, options.findings),
       grouping_(group_services(graph.model(), options.domains, options.group_by)),
       connections_(service_connections(graph, cycles_)) {
   for (const auto& group : grouping_.shown)
@@ -163,10 +164,11 @@ Drawing Views::around_group(const Group& group, bool merge_neighbours, Messages 
   return finish_services(std::move(drawing), messages);
 }
 
-Drawing Views::saga(const checker::SagaView& saga, Messages messages) const {
-  if (messages == Messages::on_edges)
-    if (auto steps = draw_orchestrated(graph_, saga)) return finish_steps(std::move(*steps), messages);
-  return finish_steps(draw_saga(graph_, saga), messages);
+Drawing Views::saga(const checker::SagaView& saga, Steps steps, Messages messages) const {
+  auto orchestrated = messages == Messages::on_edges ? draw_orchestrated(graph_, saga) : std::nullopt;
+  auto drawing = finish_steps(orchestrated ? std::move(*orchestrated) : draw_saga(graph_, saga), Messages::on_edges);
+  if (steps == Steps::written) drawing = folded(graph_, saga, drawing);
+  return messages == Messages::as_nodes ? with_message_nodes(graph_, std::move(drawing)) : drawing;
 }
 
 Drawing Views::among_services(const std::vector<std::string>& services) const {

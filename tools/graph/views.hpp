@@ -15,6 +15,7 @@ struct ViewOptions {
   std::string group_by = {};                        ///< see group_services()
   /// The event name and the receiving service of each connection that is drawn as doubtful.
   std::set<std::pair<std::string, std::string>> assumed = {};
+  std::vector<checker::Finding> findings = {};  ///< see Cycles
 };
 
 enum class Messages { on_edges, as_nodes };
@@ -36,7 +37,7 @@ class Views {
   /// The services of a group, and the groups that they exchange messages with. With `summarize`, a crowded drawing
   /// merges those groups.
   [[nodiscard]] Drawing group(const Group& group, bool summarize, Messages messages = Messages::on_edges) const;
-  [[nodiscard]] Drawing saga(const checker::SagaView& saga, Messages messages = Messages::on_edges) const;
+  [[nodiscard]] Drawing saga(const checker::SagaView& saga, Steps steps, Messages messages = Messages::on_edges) const;
   /// Empty if the finding is about no step, event or service. With `summarize`, a large dependency cycle is reduced to
   /// a shortest one.
   [[nodiscard]] Drawing finding(const checker::Finding& finding, bool summarize,

@@ -80,7 +80,7 @@ TEST(Report, HasAViewForEveryLink) {
          "PaymentAuthorized or PaymentDeclined");
   expect("#/rule/QDR161", "rule", "QDR161: a timeout concurrent with the pivot", "Rules", "Why it matters");
   EXPECT_EQ(seen["#/services"]["nodes"], 4);
-  EXPECT_EQ(seen["#/saga/checkout"]["nodes"], 16);
+  EXPECT_EQ(seen["#/saga/checkout"]["nodes"], 17);
   EXPECT_GT(seen["#/event/shop.payment.v1.PaymentDeclined/3"]["nodes"], 4);
 }
 
@@ -101,7 +101,22 @@ TEST(Report, ShowsEventFieldsSwimlanesAndHiddenPaths) {
   EXPECT_THAT(content(root() / "contracts/shop/payment/v1/payment_events.proto"),
               HasSubstr("// " + seen["comment"].get<std::string>().substr(0, 30)));
   EXPECT_EQ(seen["lanes"], 4);
-  EXPECT_EQ(seen["nodes"], 8);
+  EXPECT_EQ(seen["nodes"], 9);
+}
+
+TEST(Report, ShowsTheWrittenStepsAndOffersTheGeneratedOnes) {
+  const auto seen = look(report_of("services/card/card.proto"), R"(
+    await go('#/saga/purchase');
+    const steps = () => page().querySelectorAll('.picture .node:not(.inlet, .done, .undone, .outside)').length;
+    const written = steps();
+    const layout = page().querySelector('main select');
+    layout.value = 'expanded';
+    layout.dispatchEvent(new Event('change'));
+    await settle();
+    return {written, expanded: steps()};
+  )");
+  EXPECT_EQ(seen["written"], 6);
+  EXPECT_EQ(seen["expanded"], 12);
 }
 
 TEST(Report, FindingLinksToItsCycle) {

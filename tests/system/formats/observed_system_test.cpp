@@ -34,6 +34,46 @@ TEST_F(ObservedSystem, SavedDocumentsAreValidAndGiveTheSamePicture) {
   EXPECT_EQ(complaints("asyncapi", {at("saved/billing.json")}), "");
 }
 
+TEST_F(ObservedSystem, OnlyRecordedCausesProveALoop) {
+  start();
+  stream_of("LOANS", "loans.>");
+  for (const auto* name : {"lending", "shelves", "billing"}) consumer("LOANS", name);
+  for (int loan = 0; loan < 30; ++loan) {
+    const auto send = [&](const std::string& source, const std::string& type) {
+      ask({"loans." + type, {{"source", source}, {"type", type}, {"correlation-id", std::to_string(loan)}}, "{}"});
+    };
+    for (const auto& [source, type] : {std::pair{"lending", "Asked"}, {"shelves", "Reserved"}, {"billing", "Paid"}}) {
+      send(source, type);
+      send("lending", "StatusChanged");
+    }
+  }
+  expect_answer(tool({"export", url(), "--format", "asyncapi", "-o", at("saved")}), 0);
+  for (const auto& input : {url(), std::string(at("saved"))}) {
+    expect_answer(tool({"check", input}), 0, {"warning QDR140: a possible loop"});
+    EXPECT_THAT(picture(input),
+                testing::AllOf(HasSubstr(">possible loop<"), Not(HasSubstr(">message loop<")), HasSubstr("a draft")));
+  }
+  event("loans.StatusChanged", "lending", "StatusChanged", "a");
+  event("loans.Paid", "billing", "Paid", "b", "a");
+  event("loans.StatusChanged", "lending", "StatusChanged", "c", "b");
+  expect_answer(tool({"check", url()}), 1,
+                {"error QDR140: messages can circle forever through 2 operations", "a possible loop"});
+}
+
+TEST_F(ObservedSystem, ServicesOfADraftAreRenamedAndMergedByTheirTitles) {
+  start();
+  build_shop();
+  expect_answer(tool({"graph", url()}), 0, {"this is a draft", "info.title"});
+  expect_answer(tool({"export", url(), "--format", "asyncapi", "-o", at("saved")}), 0);
+  for (const std::string name : {"mailer", "audit-orders"}) {
+    auto document = json::parse(content(at("saved/" + name + ".json")));
+    document["info"]["title"] = "office";
+    write("saved/" + name + ".json", document.dump());
+  }
+  EXPECT_THAT(edges_of({at("saved")}), testing::IsSupersetOf({"orders>office OrderPlaced", "shipping>office Shipped"}));
+  expect_answer(tool({"check", at("saved")}), 1, {"5 services"});
+}
+
 TEST_F(ObservedSystem, ReplayFindsAWholeIdInABinaryPayload) {
   start();
   stream_of("SHOP", "shop.>");
@@ -104,7 +144,7 @@ TEST_F(PlainShop, SagaIsDrawnFromTheMessagesAndReplayOpensItsExample) {
   expect_answer(
       {answer.exit_code, text}, 0,
       {"(start) shop.placed 8 ", "shop.placed shop.stock.reserved 8 usual", "payments.taken shop.sent 8 usual",
-       "shop.retried payments.declined 1 loop o-3", "shop.sent (end) 8 - usual o-1", "grouped by order_id",
+       "shop.retried payments.declined 1 possible loop o-3", "shop.sent (end) 8 - usual o-1", "grouped by order_id",
        "quadrille replay --key o-1 --correlate order_id"});
   EXPECT_THAT(text, testing::AllOf(Not(HasSubstr("reserved payments")), Not(HasSubstr("taken shop.stock")),
                                    Not(HasSubstr("reserved shop.sent"))));

@@ -332,9 +332,9 @@ TEST(Tool, OffersTheViewsThereAre) {
   EXPECT_EQ(answer.exit_code, 2);
   EXPECT_EQ(answer.output,
             "quadrille: --view return: choose one of saga:checkout services overview group:NAME service:NAME "
-            "event:TYPE upstream:TYPE downstream:TYPE finding:ID cycle:N\n");
+            "event:TYPE upstream:TYPE downstream:TYPE finding:ID cycle:N flow:NAME\n");
   EXPECT_EQ(tool({"graph", "contracts/shop", "contracts/orchestrated"}).output,
-            "quadrille: 2 sagas are declared; add --view with one of saga:checkout saga:orchestrated_checkout\n");
+            "quadrille: 2 sagas are declared; add --view with one of flow:checkout flow:orchestrated_checkout\n");
   EXPECT_EQ(tool({"graph", "contracts/shop", "--view", "services", "--format", "sequence"}).output,
             "quadrille: --format sequence draws a saga; use dot, mermaid, svg or graphml for --view services\n");
 }

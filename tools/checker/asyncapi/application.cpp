@@ -269,8 +269,8 @@ void group_into_steps(const Value& declared, std::vector<Operation>& operations,
   std::vector<Operation> steps;
   for (const auto& step : declared.children()) {
     if (step["name"].text().empty()) step.fail("the step needs a name");
-    steps.push_back(
-        {step["name"].text(), step.location(), select(step["receives"], false), select(step["sends"], true)});
+    steps.push_back({step["name"].text(), step.location(), select(step["receives"], false), select(step["sends"], true),
+                     step[guess_key].exists()});
   }
   for (auto& operation : operations) {
     for (auto* ids : {&operation.receives, &operation.sends})

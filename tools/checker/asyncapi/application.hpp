@@ -8,7 +8,7 @@ namespace quadrille::asyncapi {
 
 /// Observed messages without a known sender belong to a service "stream NAME".
 inline constexpr const char* unknown_sender_prefix = "stream ";
-/// Marks an operation whose service is a guess, and gives the reason.
+/// Marks an operation or a step that is a guess, and gives the reason.
 inline constexpr const char* guess_key = "x-quadrille-guess";
 
 /// A message that one application sends or receives on one channel, in any number of operations.
@@ -38,6 +38,7 @@ struct Operation {
   contract::Location location;
   MessageIds receives;
   MessageIds sends;
+  bool guessed = false;  ///< no recorded cause shows that response
 };
 
 /// One side of an operation with a `reply`.

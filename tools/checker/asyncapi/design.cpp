@@ -50,9 +50,13 @@ class DesignBuilder {
     design_.domains[participant.name] = application.domain;
     UniqueNames names;
     std::set<std::tuple<std::string, std::set<std::string>, std::set<std::string>>> known;
-    for (const auto& operation : application.operations)
-      if (known.emplace(operation.name, events_of(operation.receives), events_of(operation.sends)).second)
-        participant.steps.push_back(step_for(operation, names.take(operation.name), participant.name));
+    for (const auto& operation : application.operations) {
+      if (!known.emplace(operation.name, events_of(operation.receives), events_of(operation.sends)).second) continue;
+      participant.steps.push_back(step_for(operation, names.take(operation.name), participant.name));
+      if (operation.guessed ||
+          std::ranges::any_of(operation.sends, [&](auto id) { return !system_.messages[id].guess.empty(); }))
+        design_.guessed_steps.insert(participant.steps.back().full_name());
+    }
   }
 
   [[nodiscard]] std::set<std::string> events_of(const MessageIds& messages) const {

@@ -26,6 +26,7 @@ struct Design {
   std::set<std::pair<std::string, std::string>> assumed;
   /// The event name and the sending service of each guess.
   std::set<std::pair<std::string, std::string>> guessed;
+  std::set<std::string> guessed_steps;  ///< full names of those whose cause or sender is a guess
 };
 
 struct System;

@@ -68,6 +68,24 @@ void reword_cycle(checker::Finding& finding) {
   finding.hint = "break the cycle, or waive this finding with --policy if the code limits the rounds";
 }
 
+/// A loop through a guessed step is only possible. The loops within it that need no guess remain errors.
+void separate_guessed_loops(const Design& design, std::vector<checker::Finding>& findings) {
+  auto model = design.model;
+  for (auto& service : model.participants)
+    std::erase_if(service.steps, [&](const auto& step) { return design.guessed_steps.contains(step.full_name()); });
+  std::vector<checker::Finding> proven;
+  checker::check_cycles({checker::Graph(model), {}, proven});
+  for (auto& finding : findings) {
+    if (finding.code != "QDR140") continue;
+    if (std::erase_if(proven, [&](const auto& same) { return same.about == finding.about; }) > 0) continue;
+    finding.severity = Severity::warning;
+    finding.message = "a possible loop: no recorded cause shows that " + finding.message;
+    finding.hint = "set the header causation-id, or correct the steps with x-quadrille-guess in the saved documents";
+  }
+  for (auto& finding : proven)
+    if (finding.code == "QDR140") reword_cycle(findings.emplace_back(std::move(finding)));
+}
+
 }  // namespace
 
 std::vector<checker::Finding> check_design(const Design& design) {
@@ -77,6 +95,7 @@ std::vector<checker::Finding> check_design(const Design& design) {
   const checker::Context context{graph, no_sagas, findings};
   checker::check_cycles(context);
   std::ranges::for_each(findings, reword_cycle);
+  if (!design.guessed_steps.empty()) separate_guessed_loops(design, findings);
   for (const auto event : graph.all_events()) check_message(design, context, event);
   findings.insert(findings.end(), design.notices.begin(), design.notices.end());
   std::ranges::stable_sort(findings, {}, [](const checker::Finding& finding) {

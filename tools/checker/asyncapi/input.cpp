@@ -10,7 +10,8 @@
 namespace quadrille::asyncapi {
 namespace {
 
-constexpr const char* observed_caption = "Observed on a NATS server, not declared. Rare messages may be missing.";
+constexpr const char* observed_caption =
+    "Observed on a NATS server, not declared. This is a draft, and rare messages may be missing.";
 
 Design finish_design(System& system, const Documents& documents) {
   std::ranges::sort(system.applications, {},

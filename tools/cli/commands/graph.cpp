@@ -51,11 +51,17 @@ bool is_binary_format(const std::string& format) { return format == "png" || for
 bool is_picture_format(const std::string& format) { return format == "svg" || is_binary_format(format); }
 
 /// The scenarios of a saga: all as a page of Markdown or a row of diagrams, or the one that is asked for.
-std::string tell_scenarios(const GraphOptions& options, const checker::Graph& graph, const checker::SagaView& saga) {
+std::string tell_scenarios(const GraphOptions& options, const checker::Graph& graph, const checker::SagaView& saga,
+                           graph::Steps steps) {
   const bool plantuml = options.format == "plantuml";
   std::string text = plantuml || !options.scenario.empty() ? "" : "# Saga " + saga.name + "\n";
   std::string names;
-  for (const auto& scenario : graph::scenarios(graph, saga)) {
+  auto scenarios = graph::scenarios(graph, saga, steps);
+  // A scenario can also be asked for by the name of a generated step.
+  for (auto& scenario : graph::scenarios(graph, saga))
+    if (scenario.name == options.scenario && std::ranges::count(scenarios, scenario.name, &graph::Scenario::name) == 0)
+      scenarios.push_back(std::move(scenario));
+  for (const auto& scenario : scenarios) {
     names += "\n  " + scenario.name;
     if (!options.scenario.empty() && options.scenario != scenario.name) continue;
     if (plantuml)
@@ -73,7 +79,7 @@ std::string tell_scenarios(const GraphOptions& options, const checker::Graph& gr
 std::string everything(const checker::Graph& graph, const std::vector<checker::SagaView>& sagas,
                        const GraphInput& source) {
   report::Report input{graph, {}, source.check(graph), source.comments, source.views, source.protocols, source.caption};
-  for (const auto& saga : sagas) input.sagas.push_back({saga, graph::scenarios(graph, saga)});
+  for (const auto& saga : sagas) input.sagas.push_back({saga, graph::scenarios(graph, saga, graph::Steps::written)});
   return report::as_html(input);
 }
 
@@ -93,7 +99,8 @@ std::string connections_text(const graph::Drawing& drawing, const contract::Mode
 /// The view without --view. An empty one is the opening picture of the system.
 std::string default_view(const GraphOptions& options, std::size_t sagas, bool asyncapi) {
   if (is_picture_format(options.format) && sagas != 1 && !options.request.presentation.swimlanes) return "";
-  return asyncapi ? "services" : "saga";
+  if (asyncapi) return "services";
+  return options.format == "dot" || options.format == "graphml" ? "saga" : "flow";  // programs read these two
 }
 
 std::string diagram(const GraphOptions& options, graph::Drawing drawing) {
@@ -118,13 +125,13 @@ std::string picture(const GraphOptions& options, const checker::Graph& graph, co
   auto request = options.request;
   request.for_picture = is_picture_format(format);
   if (request.view.empty()) request.view = default_view(options, sagas.size(), source.views.asyncapi);
-  const bool of_saga = request.view.starts_with("saga");
-  if (format == "text" && of_saga) return graph::as_outline(graph, choose_saga(sagas, request.view));
+  const bool of_saga = request.is_of_saga();
+  if (format == "text" && of_saga) return graph::as_outline(graph, choose_saga(sagas, request.view), request.steps());
   if (format == "sequence" || format == "plantuml") {
     if (!of_saga)
       throw std::runtime_error("--format " + format + " draws a saga; use dot, mermaid, svg or graphml for --view " +
                                request.view);
-    return tell_scenarios(options, graph, choose_saga(sagas, request.view));
+    return tell_scenarios(options, graph, choose_saga(sagas, request.view), request.steps());
   }
   auto drawing = draw_view(request, graph, source.views, sagas, source.check);
   drawing.caption = source.caption;
@@ -200,12 +207,13 @@ int run(const GraphOptions& options) {
   auto caption = input.account.caption;
   for (auto& line : caption) line = terminal::printable(line);
   if (const auto& design = input.design) {
-    if (options.request.view.starts_with("saga"))
+    if (options.request.is_of_saga())
       throw std::runtime_error("--view " + options.request.view +
                                ": AsyncAPI documents declare no sagas; use --view services or --view event:NAME");
     std::cerr << checker::as_text(asyncapi::gaps_in_design(*design), false);
     const auto check = [&](const checker::Graph&) { return asyncapi::check_design(*design); };
-    const graph::ViewOptions views{true, design->domains, options.group_by, design->assumed};
+    graph::ViewOptions views{true, design->domains, options.group_by, design->assumed};
+    if (!design->guessed_steps.empty()) views.findings = asyncapi::check_design(*design);
     write_picture(options, design->model, {check, design->comments, views, design->protocols, caption, design->name, design->guessed});
     return 0;
   }
@@ -245,7 +253,8 @@ void add_graph(CLI::App& app, int& exit_code) {
   options->contracts.add_with_asyncapi_to(*command);
   command->add_option(
       "--view", options->request.view,
-      "saga[:NAME], services, overview, group:NAME, service:NAME[:DEPTH], event:TYPE[:DEPTH], "
+      "flow[:NAME] (a saga as written), saga[:NAME] (with its generated steps), "
+      "services, overview, group:NAME, service:NAME[:DEPTH], event:TYPE[:DEPTH], "
       "upstream:TYPE[:DEPTH], downstream:TYPE[:DEPTH], cycle:N or finding:ID; ID is a rule code, or the prefix of a "
       "fingerprint from check --format json; default: the only saga, or else the services, as an overview "
       "in a picture of more than 20");

@@ -164,22 +164,23 @@ void mention_single_cycles(const graph::Views& views) {
 }  // namespace
 
 const checker::SagaView& choose_saga(const std::vector<checker::SagaView>& sagas, const std::string& view) {
-  if (view == "saga" && sagas.size() == 1) return sagas.front();
+  const std::string kind = view.starts_with("flow") ? "flow" : "saga";
+  if (view == kind && sagas.size() == 1) return sagas.front();
   std::string names;
   std::vector<ViewName> views;
   for (const auto& saga : sagas) {
-    names += " saga:" + saga.name;
-    views.push_back({"saga:" + saga.name});
+    views.push_back({kind + ":" + saga.name});
+    names += " " + views.back().name;
   }
-  if (view.starts_with("saga:")) return sagas[choose_view_name(view, views, view, "no such saga")];
-  if (view == "saga" && sagas.empty())
+  if (view.starts_with(kind + ":")) return sagas[choose_view_name(view, views, view, "no such saga")];
+  if (view == kind && sagas.empty())
     throw std::runtime_error(
         "no saga is declared: no event has a role START. --view services draws the events between services");
-  if (view == "saga")
+  if (view == kind)
     throw std::runtime_error(std::to_string(sagas.size()) + " sagas are declared; add --view with one of" + names);
-  throw std::runtime_error(
-      "--view " + view + ": choose one of" + names +
-      " services overview group:NAME service:NAME event:TYPE upstream:TYPE downstream:TYPE finding:ID cycle:N");
+  throw std::runtime_error("--view " + view + ": choose one of" + names +
+                           " services overview group:NAME service:NAME event:TYPE upstream:TYPE downstream:TYPE "
+                           "finding:ID cycle:N flow:NAME");
 }
 
 graph::Drawing draw_view(const ViewRequest& request, const checker::Graph& graph, const graph::ViewOptions& options,
@@ -202,7 +203,7 @@ graph::Drawing draw_view(const ViewRequest& request, const checker::Graph& graph
   if (kind == "event" || kind == "upstream" || kind == "downstream")
     return draw_event_view(request, graph, views, kind, name);
   return graph::present(kind == "finding" ? draw_finding_view(request, views, check(graph), name)
-                                          : views.saga(choose_saga(sagas, view), request.messages),
+                                          : views.saga(choose_saga(sagas, view), request.steps(), request.messages),
                         request.presentation);
 }
 

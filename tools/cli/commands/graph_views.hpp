@@ -12,6 +12,11 @@ struct ViewRequest {
   graph::Messages messages = graph::Messages::on_edges;
   graph::Presentation presentation;
   bool for_picture = false;  ///< SVG, PNG or PDF, in which large views are summarized
+
+  [[nodiscard]] bool is_of_saga() const { return view.starts_with("flow") || view.starts_with("saga"); }
+  [[nodiscard]] graph::Steps steps() const {
+    return view.starts_with("flow") ? graph::Steps::written : graph::Steps::expanded;
+  }
 };
 
 using CheckFunction = std::function<std::vector<checker::Finding>(const checker::Graph&)>;

@@ -109,6 +109,18 @@ std::string senders_of(const observe::Flows& flows, const std::string& type) {
   return asyncapi::some_of({senders.begin(), senders.end()}, 30);
 }
 
+/// Whether causation ids show this link, and a way from its end back to its start.
+bool is_proven_loop(const observe::MinedSaga& saga, const observe::TypePair& closing) {
+  std::vector reached{closing.second};
+  for (std::size_t i = 0; i < reached.size() && saga.links.at(closing).recorded; ++i) {
+    if (reached[i] == closing.first) return true;
+    for (const auto& [pair, link] : saga.links)
+      if (link.recorded && pair.first == reached[i] && std::ranges::count(reached, pair.second) == 0)
+        reached.push_back(pair.second);
+  }
+  return false;
+}
+
 graph::Drawing draw_mined(const observe::MinedSaga& saga, const std::vector<std::string>& types,
                           const observe::Flows& flows) {
   graph::Drawing drawing{"Sagas that begin with " + types[saga.order.front()], {}, {}};
@@ -123,7 +135,7 @@ graph::Drawing draw_mined(const observe::MinedSaga& saga, const std::vector<std:
         id_of(pair.first), id_of(pair.second), {std::to_string(link.count) + " ×, " + rough_duration(link.median)}});
     edge.usual = link.usual;
     if (!link.loops) continue;
-    edge.cycle = graph::Cycle::loop;
+    edge.cycle = is_proven_loop(saga, pair) ? graph::Cycle::loop : graph::Cycle::possible;
     edge.labels.push_back("as in " + link.example);
   }
   for (const auto& [type, ending] : saga.endings) {
@@ -143,7 +155,7 @@ std::string mined_text(const observe::MinedSaga& saga, const std::vector<std::st
     for (const auto& [pair, link] : saga.links)
       if (pair.first == type)
         rows.push_back({types[type], types[pair.second], std::to_string(link.count), rough_duration(link.median),
-                        link.loops   ? "loop"
+                        link.loops   ? (is_proven_loop(saga, pair) ? "loop" : "possible loop")
                         : link.usual ? "usual"
                                      : "-",
                         link.example});
@@ -225,7 +237,7 @@ ObservedSaga observe_saga(const jetstream::JetStreamSettings& server, const arch
                              (gaps.empty() ? "" : " " + gaps.front()));
   ObservedSaga result{draw_mined(saga, types, flows), mined_text(saga, types) + "\n"};
   auto& caption = result.drawing.caption;
-  caption = {"Observed in " + count_of(saga.runs, "saga") + ", grouped by " + correlation + "."};
+  caption = {"Observed in " + count_of(saga.runs, "saga") + ", grouped by " + correlation + ". This is a draft."};
   if (saga.usual.count > 0)
     caption.push_back("The usual path is that of " + count_of(saga.usual.count, "saga") + ", such as " +
                       saga.usual.example + ".");

@@ -81,9 +81,10 @@ void add_event_pictures(const checker::Graph& flow, const graph::Views& views, P
   }
 }
 
-void add_saga_pictures(const graph::Drawing& drawing, const std::string& place, bool swimlanes,
-                       LayeredPictures& layered, json& saga) {
+void add_saga_pictures(const graph::Views& views, const checker::SagaView& view, const std::string& place,
+                       bool swimlanes, LayeredPictures& layered, json& saga) {
   constexpr std::size_t max_nodes_in_swimlanes = 60;
+  const auto drawing = views.saga(view, graph::Steps::written);
   saga["size"] = drawing.nodes.size();
   if (drawing.nodes.size() > graph::most_nodes) {
     auto& edges = saga["edges"];
@@ -95,6 +96,11 @@ void add_saga_pictures(const graph::Drawing& drawing, const std::string& place, 
   if (swimlanes)
     add_optional(place + "/swimlanes", graph::present(drawing, {.swimlanes = true}), max_nodes_in_swimlanes, layered);
   saga["without"] = remaining_json(drawing);
+  const auto expanded = views.saga(view, graph::Steps::expanded);
+  const auto marks = std::ranges::count(drawing.nodes, graph::Kind::mark, &graph::Node::kind);
+  if (std::ssize(expanded.nodes) == std::ssize(drawing.nodes) - marks) return;
+  add_optional(place + "/expanded", expanded, graph::most_nodes, layered);
+  saga["expanded_without"] = remaining_json(expanded);
 }
 
 }  // namespace
@@ -105,7 +111,7 @@ void add_pictures(const Report& input, json& model) {
   LayeredPictures layered(input.caption);
   model["system"] = system_json(views, layered);
   for (std::size_t i = 0; i < input.sagas.size(); ++i)
-    add_saga_pictures(views.saga(input.sagas[i].view), "/sagas/" + std::to_string(i),
+    add_saga_pictures(views, input.sagas[i].view, "/sagas/" + std::to_string(i),
                       input.sagas.size() <= max_sagas_with_swimlanes, layered, model["sagas"][i]);
   for (std::size_t i = 0; i < input.findings.size(); ++i)
     if (cycle_rules.contains(input.findings[i].code))

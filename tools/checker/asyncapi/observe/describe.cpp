@@ -51,9 +51,12 @@ std::string document_of(const std::string& name, const ServiceFlows& service) {
         operations[key][asyncapi::guess_key] = service.guesses.at(use);
     }
   ordered_json document{{"asyncapi", "3.0.0"}, {"info", info}, {"channels", channels}, {"operations", operations}};
-  for (const auto& [cause, effects] : service.effects)
-    document["x-quadrille-steps"].push_back(
-        ordered_json{{"name", "on " + cause}, {"receives", ordered_json::array({cause})}, {"sends", effects}});
+  for (const bool guessed : {false, true})
+    for (const auto& [cause, effects] : guessed ? service.guessed_effects : service.effects) {
+      auto& step = document["x-quadrille-steps"].emplace_back(
+          ordered_json{{"name", "on " + cause}, {"receives", ordered_json::array({cause})}, {"sends", effects}});
+      if (guessed) step[asyncapi::guess_key] = "the messages come in this order";
+    }
   return document.dump(2, ' ', false, ordered_json::error_handler_t::replace) + "\n";
 }
 
@@ -66,9 +69,12 @@ asyncapi::Account account_of(const Facts& facts, const std::map<std::string, Ser
   }
   const auto read = count_of(facts.streams.size(), "stream") + ", " + count_of(consumers, "durable consumer") +
                     " and a sample of " + count_of(samples, "message");
-  asyncapi::Account account{{"Read: " + read + "."},
-                            {"the server has no contracts, so the system is observed from " + read +
-                             "; rare messages and core NATS subscribers may be missing"}};
+  asyncapi::Account account{
+      {"Read: " + read + "."},
+      {"the server has no contracts, so the system is observed from " + read +
+           "; rare messages and core NATS subscribers may be missing",
+       "this is a draft; save it with `quadrille export --format asyncapi -o FOLDER`, then change "
+       "info.title to rename a service, or give several documents one title to merge them"}};
   std::vector<std::string> matched;
   for (const auto& [name, service] : services)
     for (const auto& consumer : service.consumers)

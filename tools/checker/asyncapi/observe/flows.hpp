@@ -20,6 +20,7 @@ struct ServiceFlows {
   std::set<Use> sends;
   std::set<Use> receives;
   std::map<std::string, std::set<std::string>> effects;  ///< the names of the messages that a received one has caused
+  std::map<std::string, std::set<std::string>> guessed_effects;  ///< those that have only followed it
   std::set<std::string> consumers;
   std::map<Use, std::string> guesses;  ///< why it is taken to send a message that names no sender
 };

@@ -110,8 +110,9 @@ void add_guesses(const std::vector<Sighting>& sightings, Flows& flows) {
   for (auto& [name, service] : flows.services)
     for (const auto& sent : service.sends)
       for (const auto& cause : causes[sent.name])
-        if (has_type(service.receives, cause) && (is_of_one_saga || !starts.contains(sent.name)))
-          service.effects[cause].insert(sent.name);
+        if (has_type(service.receives, cause) && (is_of_one_saga || !starts.contains(sent.name)) &&
+            !(service.effects.contains(cause) && service.effects.at(cause).contains(sent.name)))
+          service.guessed_effects[cause].insert(sent.name);
 }
 
 std::map<TypePair, Evidence> evidence_of_senders(const Flows& flows, const std::vector<std::string>& types) {

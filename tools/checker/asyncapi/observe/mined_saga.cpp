@@ -64,6 +64,7 @@ class RunCounter {
       for (const auto cause : causes[place]) {
         const auto pair = *links.emplace(run.messages[cause].type, message.type).first;
         saga_.links[pair].add(run.key);
+        saga_.links[pair].recorded |= message.cause != 0 && message.cause == run.messages[cause].id;
         durations_[pair].add(message.at - run.messages[cause].at);
         depths[place] = std::max(depths[place], depths[cause] + 1);
       }

@@ -24,7 +24,8 @@ struct MinedSaga {
   struct Link : Count {
     TimePoint::duration median = {};  ///< within 1 %
     bool usual = false;
-    bool loops = false;  ///< it leads back to an earlier type
+    bool loops = false;     ///< it leads back to an earlier type
+    bool recorded = false;  ///< a causation id shows it
   };
 
   std::vector<std::size_t> order;             ///< the types that occur, causes first

@@ -81,7 +81,7 @@ function lightScenario({svg, nodes, edges}, scenario) {
   const names = new Set(scenario.lit);
   const ends = new Set(['COMPLETED', 'CANCELLED', 'STUCK', 'anybody']);
   const taken = edges.filter((edge) => names.has(edge.from) && (names.has(edge.to) || ends.has(edge.to)) &&
-      (edge.kinds.contains('timer') ? scenario.timed : edge.labels.some((label) => names.has(label))));
+      (edge.kinds.contains('timer') ? scenario.timed : edge.labels.length === 0 || edge.labels.some((label) => names.has(label))));
   const steps = nodes.filter((node) => names.has(node.id) || taken.some((edge) => edge.to === node.id));
   svg.classList.add('some-lit');
   for (const part of [...taken, ...steps]) part.kinds.add('lit');
@@ -102,13 +102,14 @@ function sagaPicture(saga, scenario) {
   let hidden = '';
   const adapt = (/** @type {Picture} */ drawn) => {
     const keep = (parts, remains) => parts.filter((part) => remains(part) || part.element.remove());
-    const stays = (id) => !hidden || saga.without[hidden].includes(id);
+    const stays = (id) => !hidden || (layout === 'expanded' ? saga.expanded_without : saga.without)[hidden].includes(id);
     drawn.nodes = keep(drawn.nodes, (node) => stays(node.id));
     drawn.edges = keep(drawn.edges, (edge) => stays(edge.from) && stays(edge.to) && !hidden.split(' ').some((kind) => edge.kinds.contains(kind)));
     return scenario && lightScenario(drawn, scenario);
   };
   const [holder, again] = live(() => picture(saga[layout], 'Flow of saga ' + saga.name + (scenario ? ', ' + scenario.name : ''), adapt));
-  return [Number.isInteger(saga.swimlanes) && choice('Layout', [['picture', 'top-down'], ['swimlanes', 'swimlanes']], layout, (value) => { layout = value; again(); }), ' ',
+  const layouts = [['picture', 'top-down'], ['swimlanes', 'swimlanes'], ['expanded', 'with generated steps']].filter(([key]) => Number.isInteger(saga[key]));
+  return [layouts.length > 1 && choice('Layout', layouts, layout, (value) => { layout = value; again(); }), ' ',
           choice('Hide', [['', 'nothing'], ['failure', 'failures'], ['timer', 'timeouts'], ['failure timer', 'failures and timeouts']],
                  hidden, (value) => { hidden = value; again(); }),
           holder];
