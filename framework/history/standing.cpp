@@ -63,6 +63,7 @@ class Judgement {
     standing.ledger = ledger();
     standing.pivot = pivot();
     standing.undoing = said(v1::SagaRole::END_UNDONE) || is_turned_round(standing);
+    if (standing.undoing) standing.cancellation = cancellation_of(graph_, instance_, events_);
     if (instance_.has_ended()) {
       const auto end = std::ranges::find(instance_.happened, instance_.ends.front(), &Happening::event);
       standing.ended_at = end->recorded_at;
@@ -374,6 +375,9 @@ std::vector<Standing> standings(const Declared* declared, std::vector<Event> eve
                             .since = *part.deadline_at});
     std::ranges::stable_sort(part.stuck, {}, &StuckReason::since);
     if (!part.stuck.empty()) part.state = State::stuck;
+    // An operator cancels a saga by firing its timer.
+    if (part.cancellation && part.cancellation->by_timer && std::ranges::count(part.acts, "cancel", &Act::act) > 0)
+      part.cancellation->by = "an operator";
     resolve(part);
     part.nominal_state = part.state;
     const auto broken = std::ranges::find_if(part.violations, &Violation::needs_operator);

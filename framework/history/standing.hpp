@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/event.hpp"
+#include "history/cancellation.hpp"
 #include "history/violations.hpp"
 #include "quadrille/error.hpp"
 
@@ -108,6 +109,7 @@ struct Standing {
   Pivot pivot = Pivot::open;
   bool resolved = false;  ///< a person has said how it ended
   std::optional<Failure> failure;
+  std::optional<Cancellation> cancellation;
   std::vector<std::string> remaining;  ///< steps on the ways still open, waiting ones not among them
   std::vector<Act> acts;
   std::vector<Violation> violations;     ///< the errors, each once; a compensation that is still owed is none

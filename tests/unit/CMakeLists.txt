@@ -29,7 +29,7 @@ quadrille_tests(tool_tests IN tools_test
        quadrille::inspect quadrille::jetstream quadrille::postgres quadrille::replay quadrille::republish quadrille::saga
        quadrille::scaffold quadrille::telemetry quadrille::terminal shop_contracts QuadrilleDep::zstd nlohmann_json::nlohmann_json)
 quadrille_tests(debugger_tests IN tools_test
-  SOURCES replay/state_test.cpp replay/stepper_test.cpp
+  SOURCES replay/state_test.cpp replay/stepper_test.cpp replay/summary_test.cpp
   DEPS quadrille::checker quadrille::embedded quadrille::replay quadrille::runtime shop_contracts)
 quadrille_tests(graph_tests IN tools_test
   SOURCES graph/folding_test.cpp graph/layout_test.cpp graph/svg_test.cpp

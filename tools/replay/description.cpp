@@ -12,6 +12,7 @@
 #include "replay/personal.hpp"
 #include "replay/step_runs.hpp"
 #include "replay/step_values.hpp"
+#include "replay/summary.hpp"
 
 #include <algorithm>
 #include <map>
@@ -52,7 +53,9 @@ class SagaDescriber {
       for (const auto& state : report.state()) rerun_states_[key_of(state)] = &state;
     for (const auto& record : header_.step_record())
       if (record.has_edited_payload()) edits_[{record.participant(), record.cause_id()}] = record.edited_payload();
-    cancellation_ = find_cancellation();
+    if (options.with_summary && !runs_.empty())
+      summary_ = summarize(
+          {model, own_events(one), [this](const Event& event) { return payload_json(event); }, runs_.back().at});
   }
 
   [[nodiscard]] Json describe() const {
@@ -61,6 +64,7 @@ class SagaDescriber {
         {"saga_id", header_.saga_id()}, {"sagas", Json::array()}, {"key", ""}, {"trace_id", ""}, {"trace_url", ""},
         {"revealed", reveals_},         {"notes", options_.notes}};
     add_identity(saga);
+    if (options_.with_summary) saga["summary"] = summary_;
     for (const auto& report : options_.reruns)
       if (!report.could_not().empty())
         saga["notes"].push_back(report.participant() + " could not rerun the saga: " + report.could_not());
@@ -228,21 +232,9 @@ class SagaDescriber {
     return failure.has_unobserved_step() || failure.version() <= known_versions ? error : "";
   }
 
-  /// Follows the causes of a cancelled saga's end back to a refusal, a timer or a later command.
-  [[nodiscard]] const Event* find_cancellation() const {
-    if (parts_.empty() || history::leading_part(parts_).state != history::State::cancelled) return nullptr;
-    const auto end = causes_.find(history::leading_part(parts_).end_event_id);
-    std::size_t later = runs_.size();
-    for (auto at = end; at != causes_.end() && at->second.first < later; at = causes_.find(runs_[later].cause_id)) {
-      later = at->second.first;
-      const auto* step = runs_[later].declared;
-      const auto* type = model_.find_event(at->second.second->type);
-      if (step == nullptr || type == nullptr) continue;
-      if ((type->failure && at != end && step->kind != v1::COMPENSATION) || step->start == contract::Start::timer ||
-          (step->start == contract::Start::command && later > 0))
-        return at->second.second;
-    }
-    return end == causes_.end() ? nullptr : end->second.second;
+  [[nodiscard]] bool has_cancelled(const Event& event) const {
+    const auto& part = history::leading_part(parts_);
+    return part.state == history::State::cancelled && part.cancellation && part.cancellation->event_id == event.id;
   }
 
   [[nodiscard]] std::string reason_of(const Event& event) const {
@@ -333,7 +325,7 @@ class SagaDescriber {
     auto events = Json::array();
     for (const auto& event : run.events) {
       events.push_back(event_json(event));
-      if (&event == cancellation_) step["cancels"] = reason_of(event);
+      if (has_cancelled(event)) step["cancels"] = reason_of(event);
       for (const auto& part : parts_)
         if (part.end_event_id == event.id) step["ends"] = history::name_of(part.state);
     }
@@ -356,7 +348,7 @@ class SagaDescriber {
   std::vector<history::Standing> parts_;
   std::vector<std::string> ids_;
   std::map<std::string, std::pair<std::size_t, const Event*>> causes_;  ///< by event id, with the index of its run
-  const Event* cancellation_ = nullptr;
+  std::string summary_;
   States states_;
   States rerun_states_;
   std::map<std::pair<std::string, std::string>, std::string> edits_;

@@ -20,6 +20,7 @@ struct DescriptionOptions {
   const google::protobuf::DescriptorPool* today = nullptr;  ///< newer contracts, whose personal fields are masked too
   std::vector<casefile::v1::Report> reruns{};
   std::vector<std::string> notes{};  ///< about what is missing from the case
+  bool with_summary = false;         ///< adds summarize() as of the last step
 };
 
 /// Everything that the console, the offline page and the terminal stepper show of a saga's steps. The format is

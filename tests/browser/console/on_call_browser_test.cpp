@@ -82,7 +82,7 @@ TEST_F(OnCall, FindsASagaAndDrawsItsPathAndIncident) {
   screenshot("swimlanes");
   click("Hide failures");
   click("Hide timeouts");
-  browser_.await("document.querySelectorAll('.node').length === 8");
+  browser_.await("document.querySelectorAll('.node').length === 9");
 
   const std::string id = system_.get("/api/find?id=" + order_id)["saga_ids"].at(0);
   const auto saga = system_.get("/api/sagas/" + id);
@@ -97,7 +97,7 @@ TEST_F(OnCall, FindsASagaAndDrawsItsPathAndIncident) {
   }
   await_text("Trace " + saga["trace_id"].get<std::string>());
   await_text("the card network is down", ".stuck[data-node='payment.Capture']");
-  browser_.await("document.querySelectorAll('.edge.visited').length === 3");
+  browser_.await("document.querySelectorAll('.edge.visited').length === 4");
   await_text("payment.Capture", ".inspector h2");
   browser_.await("/\\d\\d:\\d\\d:\\d\\d.*\\d{4}/.test(" + select(".inspector .times") + ".textContent)");
   browser_.resize(1280, 2400, true);

@@ -36,7 +36,7 @@ TEST_F(Judge, PathHighlightsOnlyStepsThatRecordedAnEvent) {
   std::vector<std::string> visited;
   for (const auto& node : drawing.nodes)
     if (node.state == "visited") visited.push_back(node.id);
-  EXPECT_THAT(visited, ElementsAre("order.Place", "order.GiveUp"));
+  EXPECT_THAT(visited, ElementsAre("order.Place", "order.GiveUp", "order.Place command"));
 }
 
 TEST_F(Judge, TrafficAndPathMarkTheEdgesOfALoopWithoutABound) {

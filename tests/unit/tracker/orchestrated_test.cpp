@@ -30,7 +30,7 @@ class JudgeOfTheConducted : public ::testing::Test, protected support::Conducted
   [[nodiscard]] std::vector<std::string> edges_taken(const std::string& saga) {
     std::vector<std::string> taken;
     for (const auto& edge : path_of(saga).edges)
-      if (edge.state == "visited") taken.push_back(edge.from + " " + edge.labels.front());
+      if (edge.state == "visited" && !edge.labels.empty()) taken.push_back(edge.from + " " + edge.labels.front());
     return taken;
   }
 

@@ -107,7 +107,8 @@ nlohmann::ordered_json describe_steps(const ReplayOptions& options, casefile::v1
   const contract::Model no_model;
   const google::protobuf::DescriptorPool no_types;
   const auto& model = contracts ? contracts->reading().model : no_model;
-  replay::DescriptionOptions shown{.personal = options.personal, .trace_url = options.trace_url};
+  replay::DescriptionOptions shown{
+      .personal = options.personal, .trace_url = options.trace_url, .with_summary = !options.step};
   if (!options.programs.participants.empty()) {
     for (auto& query : replay::state_queries(one, model)) *one.mutable_header()->add_state_query() = std::move(query);
     for (auto& rerun : cases::rerun(options.programs.programs(), {one}))

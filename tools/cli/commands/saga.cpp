@@ -43,12 +43,26 @@ std::vector<std::string> matching_sagas(const saga::TrackerClient& client, const
   }
 }
 
+nlohmann::ordered_json summarized_page(const saga::TrackerClient& client, const saga::TrackerClient::Query& query) try {
+  return client.get("/api/summaries", query);
+} catch (const saga::NotThere&) {
+  return client.get("/api/sagas", query);  // a tracker before release 0.6.0
+}
+
+std::string summary_line(const saga::TrackerClient& client, const std::string& id) try {
+  const std::string summary = client.get("/api/summaries/" + saga::TrackerClient::segment(id), {}).at("summary");
+  return summary.empty() ? "" : terminal::printable(summary) + "\n";
+} catch (const std::exception&) {
+  return "";  // the tracker is older or has lost NATS, and the saga is still worth showing
+}
+
 int list(const SagaOptions& options) {
   const auto client = client_of(options);
   auto query = options.query;
   if (options.newest) query.emplace("newest", "1");
   return terminal::show(options.watch, [&]() -> terminal::Look {
-    const auto page = client.get("/api/sagas", query);
+    const auto page =
+        terminal::as_table(options.format) ? summarized_page(client, query) : client.get("/api/sagas", query);
     return {terminal::as_table(options.format) ? saga::list_text(page, SystemClock().now())
                                                : terminal::printable_json(page.dump(2)) + "\n",
             page["sagas"].empty() ? 1 : 0};
@@ -79,7 +93,7 @@ int show_one(const SagaOptions& options) {
   return terminal::show(options.watch, [&]() -> terminal::Look {
     auto told = client.get("/api/sagas/" + saga::TrackerClient::segment(id), query);
     add_calls_if_stuck(client, id, told);
-    return {terminal::as_table(options.format) ? saga::saga_text(told, SystemClock().now())
+    return {terminal::as_table(options.format) ? summary_line(client, id) + saga::saga_text(told, SystemClock().now())
                                                : terminal::printable_json(told.dump(2)) + "\n"};
   });
 }

@@ -1,7 +1,11 @@
+#include "checker/load.hpp"
 #include "cli/commands/commands.hpp"
 #include "cli/commands/nats_arguments.hpp"
 #include "cli/commands/saga_reference.hpp"
 #include "operations/admin/trace.hpp"
+#include "replay/personal.hpp"
+#include "replay/summary.hpp"
+#include "support/deployment/registry.hpp"
 #include "support/terminal/table.hpp"
 
 #include <iostream>
@@ -16,6 +20,19 @@ struct WhereOptions {
   std::string format = "text";
 };
 
+/// Empty unless the tracker knows the saga, because finding its events could otherwise scan the whole stream.
+std::string summary_line(const jetstream::JetStreamSettings& settings, const admin::Trace& trace) try {
+  if (trace.saga.empty()) return "";
+  const checker::Contracts contracts(deploy::newest_contracts(deploy::read_registry(settings)), "the registry");
+  const auto masked_payload = [&](const Event& event) { return replay::content_of(event, contracts.pool(), false); };
+  const auto events = cases::SagaFinder({.nats = settings}).saga(trace.id);
+  return terminal::printable(
+             replay::summarize({contracts.reading().model, events, masked_payload, SystemClock().now(), trace.said})) +
+         "\n";
+} catch (const std::exception& error) {
+  return "No summary: " + terminal::printable(error.what()) + "\n";
+}
+
 int run(const WhereOptions& options) {
   const auto settings = options.nats.settings();
   const auto broker = jetstream::connect(settings);
@@ -26,7 +43,7 @@ int run(const WhereOptions& options) {
   if (options.format == "json")
     std::cout << terminal::printable_json(admin::as_json(trace).dump(2)) << "\n";
   else
-    std::cout << admin::as_text(trace, SystemClock().now());
+    std::cout << summary_line(settings, trace) << admin::as_text(trace, SystemClock().now());
   if (trace.found()) return 0;
   std::cerr << "quadrille: no responding participant knows " << options.id
             << ", and no saga with that id has a pending message or an armed timer; is the id complete? `quadrille "

@@ -40,6 +40,7 @@ std::string about(const Json& saga, TimePoint now) {
     waits += (waits.empty() ? "" : ", ") + text_of(waiting, "step") + " for " + age_of(waiting, "since", now);
   if (!waits.empty()) return waits;
   if (!saga["owed"].empty()) return "owed: " + joined(saga["owed"]);
+  if (saga.contains("cancelled_by")) return "by " + text_of(saga, "cancelled_by");
   return saga["failure"].is_object() ? text_of(saga["failure"], "event") : "";
 }
 

@@ -32,6 +32,8 @@ class Inquiries {
 
   /// The debugger's description of a saga: replay::describe_saga(). Empty if no event of it is known.
   [[nodiscard]] std::optional<Json> steps(const std::string& saga_id, bool personal);
+  /// replay::summarize(), with personal values masked.
+  [[nodiscard]] std::string summary(const std::string& saga_id);
 
   /// The sagas with this saga id, business key or event id, newest first.
   [[nodiscard]] std::vector<std::string> find_sagas(const std::string& id);

@@ -1,7 +1,9 @@
 #include "quadrille/error.hpp"
 #include "replay/casefile/case_events.hpp"
 #include "replay/description.hpp"
+#include "replay/personal.hpp"
 #include "replay/states.hpp"
+#include "replay/summary.hpp"
 #include "tracker/api/inquiries.hpp"
 
 #include <future>
@@ -55,6 +57,26 @@ std::set<std::string> involved_participants(const std::vector<Recorded>& events,
 }
 
 }  // namespace
+
+std::string Inquiries::summary(const std::string& saga_id) {
+  const auto recording = view_.recording(saga_id);
+  if (!recording.spoken) return "";
+  const auto masked_payload = [&](Event event) {
+    event.payload =
+        view_.payload(*std::ranges::find(recording.events, event.id, [](const auto& one) { return one.event.id; }));
+    auto payload = replay::content_of(event, recording.spoken->contracts.pool(), false);
+    view_.mask(event.type, payload);  // newer contracts may mark more fields
+    return payload;
+  };
+  replay::SummaryInput saga{recording.spoken->model(), {}, masked_payload, SystemClock().now()};
+  for (const auto& recorded : recording.events) saga.events.push_back(recorded.event);
+  control::v1::Ask question;
+  question.mutable_locate()->set_saga_id(saga_id);
+  const auto involved = involved_participants(recording.events, saga.model);
+  for (auto& [name, answer] : control_.ask_each({involved.begin(), involved.end()}, question))
+    saga.located.push_back(std::move(answer));
+  return replay::summarize(saga);
+}
 
 std::optional<View::Json> Inquiries::steps(const std::string& saga_id, bool personal) {
   auto recording = view_.recording(saga_id);

@@ -69,6 +69,12 @@ void Server::route_reads() {
   http_.get("/api/sagas", answered(filter_parameters, [this](const Request& request) {
               return json(view_.sagas(filter_of(request, clock_.now())));
             }));
+  http_.get("/api/summaries", answered(filter_parameters, [this](const Request& request) {
+              return json(view_.summaries(filter_of(request, clock_.now())));
+            }));
+  http_.get_below("/api/summaries", answered({}, [this](const Request& request) {
+                    return json({{"summary", inquiries_.summary(request.rest)}});
+                  }));
   http_.get("/api/count", answered(filter_parameters, [this](const Request& request) {
               return json(view_.count(filter_of(request, clock_.now())));
             }));

@@ -95,6 +95,12 @@ View::View(const Engine& engine, const EngineSettings& settings, const Clock& cl
       choreographies_(settings.external) {}
 
 Json View::sagas(const Filter& filter) const {
+  auto page = summaries(filter);
+  for (auto& row : page["sagas"]) row.erase("cancelled_by");
+  return page;
+}
+
+Json View::summaries(const Filter& filter) const {
   const auto tables = engine_.served();
   const auto page = list(tables->pool(), filter);
   Json json{{"sagas", Json::array()}, {"next", page.next}};

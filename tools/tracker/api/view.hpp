@@ -25,6 +25,8 @@ class View {
   using Json = nlohmann::ordered_json;
   /// {"sagas": [...], "next": "..."}
   [[nodiscard]] Json sagas(const Filter& filter) const;
+  /// The same for people: a saga that is undone has `cancelled_by`.
+  [[nodiscard]] Json summaries(const Filter& filter) const;
   [[nodiscard]] Json count(const Filter& filter) const;
   /// All parts of one saga in full, with what may be done about each, and its timeline with payloads. Fields that hold
   /// personal data are masked unless `personal`. Nothing when no event of it is known.

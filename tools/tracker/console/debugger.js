@@ -4,7 +4,7 @@ import {button, element} from './dom.js';
 import {inspect} from './inspector.js';
 import {lanes} from './lanes.js';
 import {morphChildren} from './morph.js';
-import {follow, markPath, nodesOf} from './path.js';
+import {follow, markPath, nodesOf, stepsOf} from './path.js';
 import {fails} from './steps.js';
 import {timelineRows} from './timeline.js';
 
@@ -48,11 +48,11 @@ export class SagaDebugger {
 
   /** @type {HTMLElement} */
   root = element('section', {class: 'debugger', 'data-key': 'debugger'}, this.#head, this.#notes,
-      element('div', {class: 'controls'}, button('◀', () => this.#go(this.#at - 1), {'aria-label': 'Previous step'}),
-              button('▶', () => this.#go(this.#at + 1), {'aria-label': 'Next step'}), this.#slider, this.#position,
-              element('span', {class: 'soft keys'}, 'Keys: ← →')),
-      this.#lanes,
-      element('div', {class: 'panes'}, this.#timeline, this.#inspector, element('div', {class: 'path'}, this.#frame, this.#options)));
+      element('div', {class: 'panes'},
+          element('div', {class: 'controls'}, button('◀', () => this.#go(this.#at - 1), {'aria-label': 'Previous step'}),
+                  button('▶', () => this.#go(this.#at + 1), {'aria-label': 'Next step'}), this.#slider, this.#position,
+                  element('span', {class: 'soft keys'}, 'Keys: ← →')),
+          this.#lanes, this.#timeline, this.#inspector, element('div', {class: 'path'}, this.#frame, this.#options)));
 
   /** @param {() => Element} locked draws what stands in the place of hidden state and records */
   constructor(locked) {
@@ -61,6 +61,7 @@ export class SagaDebugger {
     addEventListener('keydown', (event) => this.#pressed(event), {signal});
     addEventListener('resize', () => this.#layOut(), {signal});
     addEventListener('hashchange', () => this.#goTo(stepInAddress()), {signal});
+    new ResizeObserver(() => requestAnimationFrame(() => this.#layOut())).observe(this.#frame, {box: 'border-box'});
   }
 
   stop() {
@@ -89,17 +90,14 @@ export class SagaDebugger {
   showNotes(notes) { this.#notes.replaceChildren(...notes.map((note) => element('p', {class: 'warn'}, note))); }
 
   /**
-   * Stays at the chosen step. Without one, it goes to the first that fails or differs, or else to the one that cancelled the saga.
+   * Stays at the chosen step. Without one, it goes to the first that fails or differs, to the one that cancelled the saga,
+   * or to the latest of an open saga.
    * @param {Saga} saga
    */
   show(saga) {
     this.#saga = saga;
     const cancelling = saga.steps.findIndex((step) => step.cancels);
     this.showNotes(saga.notes);
-    if (cancelling >= 0) {
-      const {name, cancels} = saga.steps[cancelling];
-      this.#notes.prepend(element('p', {class: 'cancellation'}, 'Cancelled by ', element('b', {}, name), ': ' + cancels));
-    }
     this.#rows = timelineRows(saga.steps);
     this.#timeline.replaceChildren(...this.#rows);
     const {rows, marks} = lanes(saga.steps, (index) => this.#go(index));
@@ -109,19 +107,21 @@ export class SagaDebugger {
     const chosen = saga.steps.findIndex((step) => step.id === this.#chosen);
     const notable = saga.steps.findIndex((step) => fails(step) || step.rerun?.differs);
     this.#fillScreen();
-    this.#draw([chosen, notable, cancelling].find((index) => index >= 0) ?? 0);
+    const present = ['COMPLETED', 'CANCELLED'].includes(saga.state) ? -1 : saga.steps.length - 1;
+    this.#draw([chosen, notable, cancelling, present].find((index) => index >= 0) ?? 0);
   }
 
   #fillScreen() { this.root.style.setProperty('--top', this.root.offsetTop + 'px'); }
 
   #layOut() {
     this.#fillScreen();
-    const steps = this.#saga?.steps.slice(0, this.#at + 1) || [];
+    const showsEnd = !this.#chosen && this.#saga?.state === 'CANCELLED';  // it opens at its cause, with its whole path
+    const steps = this.#saga?.steps.slice(0, showsEnd ? Infinity : this.#at + 1) || [];
     if (steps.length === 0 || this.#diagrams.length === 0) return;
     const svg = this.#diagrams.find((one) => nodesOf(one).has(steps[this.#at].name)) ||
         this.#diagrams.find((one) => one.parentNode) || this.#diagrams[0];
     if (!svg.parentNode) this.#frame.replaceChildren(svg);
-    follow(this.#frame, svg, markPath(svg, steps));
+    follow(this.#frame, svg, markPath(svg, steps, steps[this.#at]));
   }
 
   /** @param {number} index */
@@ -173,8 +173,8 @@ export class SagaDebugger {
    */
   #clicked(event) {
     const target = /** @type {Element} */ (event.target);
-    const name = target.closest('[data-node]')?.getAttribute('data-node');
-    const runs = this.#rows.flatMap((row, index) => (row.contains(target) || row.dataset.step === name ? [index] : []));
+    const names = stepsOf(target.closest('[data-node]') ?? target);
+    const runs = this.#rows.flatMap((row, index) => (row.contains(target) || names.includes(row.dataset.step || '') ? [index] : []));
     if (runs.length > 0) this.#go(runs.find((index) => index > this.#at) ?? runs[0]);
   }
 

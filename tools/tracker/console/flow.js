@@ -3,6 +3,7 @@
 import {diagram, loadDiagram} from './diagram.js';
 import {element, link} from './dom.js';
 import {latest} from './health.js';
+import {nodesOf, stepsOf} from './path.js';
 import {age} from './time.js';
 import {reloading} from './view.js';
 import {known, plural, sagasHref} from './words.js';
@@ -11,11 +12,11 @@ import {known, plural, sagasHref} from './words.js';
 function linkSteps(svg, saga, waiting) {
   svg.setAttribute('role', 'group');
   for (const node of svg.querySelectorAll('[data-node]')) {
-    const step = node.getAttribute('data-node');
+    const step = stepsOf(node).find((one) => waiting.has(one)) ?? stepsOf(node).at(-1);
     if (node.classList.contains('done') || node.classList.contains('undone') || node.classList.contains('outside')) continue;
     const anchor = document.createElementNS(svg.namespaceURI, 'a');
     anchor.setAttribute('href', sagasHref({saga, step}));
-    anchor.setAttribute('data-key', step);
+    anchor.setAttribute('data-key', stepsOf(node)[0]);
     anchor.setAttribute('aria-label', step + ', ' + plural(waiting.get(step)?.count || 0, 'saga waits', 'sagas wait'));
     node.replaceWith(anchor);
     anchor.append(node);
@@ -44,7 +45,7 @@ export function flowView([asked]) {
       const saga = asked || sagas[0];
       if (!saga) return {sagas};
       const svg = await loadDiagram({saga});
-      const steps = new Set([...svg.querySelectorAll('[data-node]')].map((node) => node.getAttribute('data-node')));
+      const steps = nodesOf(svg);
       const waiting = new Map(overview.waiting.filter(({step}) => steps.has(step)).map((one) => [one.step, one]));
       return {sagas: sagas.includes(saga) ? sagas : [...sagas, saga], saga, waiting, svg: linkSteps(svg, saga, waiting)};
     },

@@ -16,7 +16,8 @@ function why(row) {
   if (row.owed.length > 0) return ['waits for ', row.owed.join(', ')];
   if (row.resolved) return 'resolved by an operator';
   const took = row.ended_at && element('span', {class: 'soft'}, 'took ' + duration(row.started_at, row.ended_at));
-  return row.failure ? [row.failure.event, ', ', took] : took || '';
+  const cause = row.cancelled_by ? 'by ' + row.cancelled_by : row.failure?.event;
+  return cause ? [cause, ', ', took] : took || '';
 }
 
 const cellsOf = (row) => [

@@ -2,7 +2,7 @@
 
 import {SagaDebugger} from './debugger.js';
 import {element} from './dom.js';
-import {fails, identity, titleOf} from './steps.js';
+import {fails, identity, summaryOf, titleOf} from './steps.js';
 
 /** @type {import('./steps.js').Saga} */
 const saga = JSON.parse(document.getElementById('saga')?.textContent || '');
@@ -21,6 +21,7 @@ document.getElementById('main')?.replaceChildren(view.root);
 view.showHead([
   element('div', {class: 'title'}, element('h1', {}, titleOf(saga)),
           element('span', {class: 'mark ' + saga.state.toLowerCase()}, saga.state), identity(saga)),
+  summaryOf(saga.summary),
   saga.steps.filter(fails).slice(0, 3).map((step) => element('p', {class: 'bad'}, stepLink(step), ' is ' + step.status + (step.error && ': ' + step.error))),
   reruns.length > 0 && element('p', {class: different.length > 0 ? 'warn' : 'soft'},
       'The rerun differs in ' + different.length + ' of ' + reruns.length + ' steps',

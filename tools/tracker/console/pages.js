@@ -17,7 +17,7 @@ export class Pages {
   get complete() { return this.pages.length > 0 && !this.next; }
 
   async #read(after) {
-    const {sagas, next} = await get('api/sagas' + query({...this.filter, limit: String(pageSize), after}));
+    const {sagas, next} = await get('api/summaries' + query({...this.filter, limit: String(pageSize), after}));
     return {after, rows: sagas, next};
   }
 

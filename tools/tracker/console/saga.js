@@ -6,10 +6,10 @@ import {callsTable, loadCalls} from './calls.js';
 import {SagaDebugger} from './debugger.js';
 import {diagramOptions, loadDiagram} from './diagram.js';
 import {button, element, link, table} from './dom.js';
-import {identity, titleOf} from './steps.js';
+import {identity, summaryOf, titleOf} from './steps.js';
 import {age, clock, duration} from './time.js';
 import {reloading} from './view.js';
-import {code, mark, plural, sagaLink, sagasHref, stateMark} from './words.js';
+import {code, isOver, mark, plural, sagaLink, sagasHref, stateMark} from './words.js';
 
 const stepOf = (name, part) => (part.waiting.some(({step}) => step === name) ? mark('running', name) : name);
 
@@ -72,7 +72,7 @@ function mayBeDone(part, id) {
   return element('section', {class: 'card'}, element('h2', {}, 'Actions'),
       element('ul', {class: 'acts'}, part.can.map((act) => element('li', {'data-key': act.act + act.message_id + act.step},
           actButton(act, {saga_id: id, part: part.part}), element('span', {class: act.allowed ? '' : 'soft'},
-              act.allowed ? '' : 'Refused: ', act.reason, act.allowed && act.participant ? ' (' + act.participant + ')' : '')))));
+              act.allowed ? '' : 'Does not apply: ', act.reason, act.allowed && act.participant ? ' (' + act.participant + ')' : '')))));
 }
 
 function actsTaken(part) {
@@ -115,6 +115,7 @@ export function sagaView([id = '']) {
   let described = null;
   let fresh = null;
   let drawn = '';
+  let summary = '';
   let asked = {events: 0, personal: false, again: 0};
   let asksForSteps = false;
   if (revealed !== id) revealed = null;
@@ -137,12 +138,13 @@ export function sagaView([id = '']) {
   };
   // Attempts fail without an event, and participants come back, so an open or incomplete saga is asked for again.
   const askForSteps = async (saga) => {
-    const settled = described && saga.parts.every((part) => part.ended_at) && described.notes.length === 0 &&
+    const settled = described && summary && saga.parts.every((part) => isOver(part.state)) && described.notes.length === 0 &&
         !described.steps.some((step) => step.state?.unavailable);
     if (asksForSteps || (asked.events === saga.events && asked.personal === personal() && (settled || Date.now() < asked.again))) return;
     const began = Date.now();
     asksForSteps = true;
     asked = {events: saga.events, personal: personal(), again: 0};
+    const summarized = get('api/summaries/' + encodeURIComponent(id)).then((answer) => answer.summary, () => '');
     try {
       const answer = await get('api/steps/' + encodeURIComponent(id) + (asked.personal ? '?personal=1' : ''));
       if (asked.personal === personal() && JSON.stringify(answer) !== JSON.stringify(described)) fresh = described = answer;
@@ -151,6 +153,7 @@ export function sagaView([id = '']) {
       described = null;
       stepper.showNotes(['The steps could not be loaded. ' + error.message]);
     }
+    summary = await summarized;
     asked.again = Date.now() + Math.max(3000, 10 * (Date.now() - began));
     asksForSteps = false;
     view.redraw();
@@ -160,6 +163,7 @@ export function sagaView([id = '']) {
   const head = (saga) => [
     element('div', {class: 'title'}, element('h1', {}, titleOf({...saga, sagas: [saga.parts[0].saga], key: saga.parts[0].key})),
         element('span', {class: 'standing'}, stateMark(saga.parts.at(-1).state)), identity({...saga, trace_url: described?.trace_url || ''}),
+        summaryOf(summary),
         element('p', {class: 'buttons'}, button(personal() ? 'Mask personal data' : 'Show personal data', togglePersonal, {class: 'small'}),
             button(personal() ? 'Download case file with personal data' : 'Download case file', async () => {
               downloadError = await downloadCase(id, personal()).catch((error) => error.message);

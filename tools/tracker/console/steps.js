@@ -11,6 +11,7 @@ import {element} from './dom.js';
  * @property {string} trace_id
  * @property {string} trace_url
  * @property {boolean} revealed whether it has state and the content of step records
+ * @property {string} [summary] only in the offline page
  * @property {string[]} notes
  * @property {Step[]} steps
  */
@@ -60,6 +61,15 @@ export const typeName = (type) => type.slice(type.lastIndexOf('.') + 1);
 export const fails = (step) => step.status === 'stuck' || step.status === 'failing';
 /** @param {Saga} saga */
 export const titleOf = (saga) => (saga.sagas[0] || 'Saga') + ' ' + (saga.key || saga.saga_id);
+
+/**
+ * The sentences about what a saga waits for or why it has ended, with their times in the reader's zone.
+ * @param {string} [text]
+ */
+export function summaryOf(text) {
+  const local = (/** @type {string} */ at) => new Date(at).toLocaleString(undefined, {dateStyle: 'medium', timeStyle: 'long', hourCycle: 'h23'});
+  return text && element('p', {class: 'summary'}, text.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, local));
+}
 
 /** @param {number} micros */
 export function elapsed(micros) {

@@ -2,6 +2,7 @@
 
 #include "core/base64.hpp"
 #include "graph/declared_flow.hpp"
+#include "graph/folding.hpp"
 #include "graph/policy_hash.hpp"
 #include "graph/svg.hpp"
 #include "tracker/api/console_files.hpp"
@@ -47,7 +48,7 @@ std::string diagrams_of(const nlohmann::ordered_json& saga, const contract::Mode
   std::string drawings;
   for (const auto& view : checker::sagas(flow)) {
     if (std::ranges::count(saga["sagas"], nlohmann::ordered_json(view.name)) == 0) continue;
-    auto drawing = graph::draw_declared_flow(flow, view);
+    auto drawing = graph::folded(flow, view, graph::draw_declared_flow(flow, view));
     for (const auto& step : saga["steps"])
       if (step["status"] == "stuck") graph::add_orchestrator_step(flow, view, step["name"], drawing);
     drawings += graph::as_svg(drawing, graph::Style::page);

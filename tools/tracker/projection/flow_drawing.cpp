@@ -1,6 +1,7 @@
 #include "tracker/projection/flow_drawing.hpp"
 
 #include "graph/declared_flow.hpp"
+#include "graph/folding.hpp"
 
 #include <algorithm>
 #include <set>
@@ -72,11 +73,16 @@ bool timed_out(const graph::Drawing& drawing, const graph::Edge& timeout, const 
          });
 }
 
+bool stands_for(const graph::Node& node, const std::string& step) {
+  return node.id == step || std::ranges::count(node.folded, step) > 0;
+}
+
 void mark_incident(graph::Node& node, const Standing& standing) {
   if (is_over(standing.state)) return;
-  if (std::ranges::count(standing.waiting, node.id, &WaitedStep::step) > 0) node.state = node.subtitle = "waiting";
+  for (const auto& waited : standing.waiting)
+    if (stands_for(node, waited.step)) node.state = node.subtitle = "waiting";
   for (const auto& reason : standing.stuck) {
-    if (reason.step != node.id) continue;
+    if (!stands_for(node, reason.step)) continue;
     node.state = "stuck";
     node.subtitle = "STUCK: " + reason.error;
   }
@@ -92,11 +98,14 @@ PassedByKind::key_type traffic_key(const Trail& trail, const Event& event) {
 
 graph::Drawing draw_traffic(const Choreography& choreography, const checker::SagaView& saga, const PassedByKind& passed,
                             const std::map<std::string, StepLoad>& loads, TimePoint now) {
-  auto drawing = graph::draw_declared_flow(choreography.graph, saga);
+  auto drawing = graph::folded(choreography.graph, saga, graph::draw_declared_flow(choreography.graph, saga));
   for (const auto& [step, load] : loads)
     if (load.stuck > 0 || load.waiting > 0) graph::add_orchestrator_step(choreography.graph, saga, step, drawing);
   for (auto& node : drawing.nodes) {
-    const auto load = loads.contains(node.id) ? loads.at(node.id) : StepLoad();
+    StepLoad load{.oldest = now};
+    for (const auto& [step, own] : loads)
+      if (stands_for(node, step))
+        load = {load.waiting + own.waiting, load.stuck + own.stuck, std::min(load.oldest, own.oldest)};
     const auto waiting = std::to_string(load.waiting) + " waiting";
     if (load.stuck > 0) {
       node.state = "stuck";
@@ -108,7 +117,7 @@ graph::Drawing draw_traffic(const Choreography& choreography, const checker::Sag
   }
   const auto counts = counts_by_step(choreography, passed);
   for (auto& edge : drawing.edges) {
-    if (edge.line == graph::Line::timer || edge.labels.empty()) continue;
+    if (edge.events.empty()) continue;
     const auto events = passed_along(choreography.graph, edge, counts);
     edge.labels.push_back(std::to_string(events.count) +
                           (events.count == 0 ? "" : " (" + rounded_age(events.latest, now) + " ago)"));
@@ -119,25 +128,27 @@ graph::Drawing draw_traffic(const Choreography& choreography, const checker::Sag
 graph::Drawing draw_path(const Choreography& choreography, const checker::SagaView& saga, const Trail& trail,
                          TimePoint now) {
   const auto& flow = choreography.graph;
-  auto drawing = graph::draw_declared_flow(flow, saga);
+  auto drawing = graph::folded(flow, saga, graph::draw_declared_flow(flow, saga));
   PassedByKind passed;
   for (const auto& recorded : trail.events()) passed[traffic_key(trail, recorded.event)].add({1, {}});
   const auto emitted = counts_by_step(choreography, passed);
   std::set<std::string> visited;
   std::set<std::string> reached;
   for (const auto& entry : emitted) visited.insert(entry.first.first);
+  for (const auto& node : drawing.nodes)
+    if (std::ranges::find_first_of(node.folded, visited) != node.folded.end()) visited.insert(node.id);
   const auto untriggered = not_triggered(choreography, saga, trail);
   const auto mark = [&](graph::Edge& edge, bool taken) {
     edge.state = taken ? "visited" : "unvisited";
     if (taken) reached.insert(edge.to);
   };
   for (auto& edge : drawing.edges)
-    if (edge.line != graph::Line::timer)
-      mark(edge, passed_along(flow, edge, emitted).count > 0 && !untriggered.contains(edge.to));
+    mark(edge, edge.events.empty() ? edge.line != graph::Line::timer && visited.contains(edge.from)
+                                   : passed_along(flow, edge, emitted).count > 0 && !untriggered.contains(edge.to));
   const bool orchestrated =
       std::ranges::any_of(saga.roots, [&](auto node) { return flow.is_step(node) && flow.conducts(node); });
   for (auto& edge : drawing.edges)
-    if (edge.line == graph::Line::timer)
+    if (edge.line == graph::Line::timer && edge.events.empty())
       mark(edge, orchestrated ? timed_out(drawing, edge, untriggered) : visited.contains(edge.to));
   const auto standings = judge(trail, &choreography, now);
   for (const auto& standing : standings) {

@@ -29,7 +29,7 @@ struct Filter {
 [[nodiscard]] bool is_by_type_and_state(const Filter& filter);
 
 struct Page {
-  std::vector<std::string> rows;  ///< JSON, as summary_of() makes it
+  std::vector<std::string> rows;  ///< JSON, as list_row_of() makes it
   std::string next;               ///< empty where there is no more
 };
 

@@ -50,6 +50,12 @@ Json summary_of(const Standing& standing) {
   return row;
 }
 
+Json list_row_of(const Standing& standing) {
+  auto row = summary_of(standing);
+  if (standing.cancellation) row["cancelled_by"] = standing.cancellation->by;
+  return row;
+}
+
 Json in_full(const Standing& standing) {
   auto json = summary_of(standing);
   json["pivot"] = name_of(standing.pivot);

@@ -116,7 +116,7 @@ void write_parts(Session& session, const Change& change) {
       columns[8].add(static_cast<std::int64_t>(standing.stuck.front().reason_class));
     columns[9].add(standing.stuck.empty() ? "" : standing.stuck.front().error);
     columns[10].add(standing.resolved ? "t" : "f");
-    columns[11].add(summary_of(standing).dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
+    columns[11].add(list_row_of(standing).dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
     for (const auto& waited : standing.waiting) {
       waits = true;
       waiting[0].add(standing.saga_id);

@@ -1,0 +1,136 @@
+#include "replay/summary.hpp"
+
+#include "core/short_name.hpp"
+#include "core/time_text.hpp"
+#include "core/timestamp.hpp"
+#include "core/utf8.hpp"
+#include "history/generated_steps.hpp"
+#include "runtime/calls/outages.hpp"
+
+#include <algorithm>
+
+namespace quadrille::replay {
+namespace {
+
+using history::Graph;
+using history::Standing;
+
+/// A step in the author's terms. For one that takes a command, that is the command.
+std::string written_name(const Graph& graph, const std::string& step) {
+  for (const auto node : graph.all_steps()) {
+    if (graph.full_name(node) != step) continue;
+    if (const auto origin = history::generated(graph, node)) return origin->name;
+    if (graph.is_awaited(node)) return "the command " + short_name(graph.step(node).input);
+  }
+  return step;
+}
+
+std::string written_names(const Graph& graph, const std::set<std::string>& steps) {
+  std::string text;
+  for (const auto& step : steps) text += (text.empty() ? "" : " and ") + written_name(graph, step);
+  return text;
+}
+
+/// What the participants' pending messages explain. Nothing else in a summary reads them.
+std::set<std::string> obstacles(const Graph& graph, const SummaryInput& saga) {
+  std::set<std::string> sentences;
+  for (const auto& answer : saga.located) {
+    const auto& pending = answer.located().waiting();
+    for (const auto& message : pending)
+      if (const auto& reason = message.reason(); reason.starts_with(runtime::waits_for_provider))
+        sentences.insert(" The provider " +
+                         reason.substr(0, reason.find(": ")).substr(runtime::waits_for_provider.size()) + " is away.");
+    const auto untried = std::find_if(pending.begin(), pending.end(),
+                                      [](const auto& one) { return !one.stuck() && one.attempts() == 0; });
+    for (const auto& timer : answer.located().deadline())
+      if (untried != pending.end() && timer.attempts() == 0 && to_time(timer.due_at()) < saga.now)
+        sentences.insert(" The pending message " + short_name(untried->event_type()) + " (" + untried->message_id() +
+                         ") holds back " + written_name(graph, answer.participant() + "." + timer.step()) + ".");
+  }
+  return sentences;
+}
+
+/// A timer's owner knows better than the contract when it is due, because settings and steps can change that.
+std::string wait_limit(const Graph& graph, const Standing& part, const SummaryInput& saga) {
+  auto timers = part.timers;
+  for (const auto& answer : saga.located) {
+    const auto owner = answer.participant() + ".";
+    std::erase_if(timers, [&](const auto& timer) { return answer.has_located() && timer.step.starts_with(owner); });
+    for (const auto& timer : answer.located().deadline())
+      if (std::ranges::count(part.timers, owner + timer.step(), &history::ArmedTimer::step) > 0)
+        timers.push_back({owner + timer.step(), to_time(timer.due_at())});
+  }
+  const bool is_decided = part.undoing || part.pivot == history::Pivot::passed;  // a timeout then ends no wait
+  if (timers.empty() || (is_decided && !part.waiting.empty()))
+    return part.deadline_at && *part.deadline_at > saga.now ? " until its deadline at " + to_rfc3339(*part.deadline_at)
+                                                            : "";
+  const auto next = std::ranges::min(timers, {}, &history::ArmedTimer::due_at);
+  return " until " + written_name(graph, next.step) + " at " + to_rfc3339(next.due_at);
+}
+
+std::string outcome_sentence(const Standing& part, const SummaryInput& saga) {
+  constexpr std::size_t max_reason_bytes = 200;
+  if (part.resolved) return " Resolved as " + std::string(name_of(part.state)) + " by an operator.";
+  if (!part.undoing) return part.state == history::State::completed ? " Completed." : "";
+  const std::string text = part.ended_at ? " Cancelled" : " Being cancelled";
+  if (!part.cancellation) return text + ".";
+  const auto payload = saga.masked_payload(*std::ranges::find(saga.events, part.cancellation->event_id, &Event::id));
+  const auto reason =
+      payload.contains("reason") && payload["reason"].is_string() ? payload["reason"].get<std::string>() : "";
+  return text + " by " + part.cancellation->by +
+         (reason.empty() ? "" : " (" + to_text(reason.substr(0, max_reason_bytes)) + ")") + ".";
+}
+
+std::string wait_sentences(const Graph& graph, const Standing& part, const SummaryInput& saga) {
+  if (is_over(part.state)) return "";
+  std::string text;
+  std::set<std::string> awaited;
+  for (const auto& waited : part.waiting) awaited.insert(waited.step);
+  for (const auto node : graph.all_steps())  // a cancellation does not wait for a webhook
+    if (part.undoing && awaited.size() > 1 && graph.is_awaited(node)) awaited.erase(graph.full_name(node));
+  if (!part.stuck.empty()) {
+    const auto& stuck = part.stuck.front();
+    if (!stuck.participant.empty())
+      return " Stuck at " + written_name(graph, stuck.step) +
+             (stuck.parked || stuck.discarded ? ". Waits for an operator." : ", which is retried.");
+    text = " Stuck: " + stuck.error + ".";
+  }
+  if (part.ended_at) return text;
+  return text + " Waits" + (awaited.empty() ? "" : " for " + written_names(graph, awaited)) +
+         wait_limit(graph, part, saga) + ".";
+}
+
+std::string debt_sentences(const Graph& graph, const std::vector<Standing>& parts, const SummaryInput& saga) {
+  std::set<std::string> owed;
+  for (const auto& part : parts)
+    if (!part.resolved) std::ranges::copy(part.owed(), std::inserter(owed, owed.end()));
+  std::string text;
+  for (const auto node : graph.all_steps()) {
+    const auto& step = graph.step(node);
+    const auto late = step.late.empty() ? 0 : std::ranges::count(saga.events, step.late, &Event::type);
+    if (late == 0 || parts.back().resolved) continue;
+    const auto& undo = graph.step(graph.step_of(step.service, step.undone_by));
+    if (std::ranges::count(saga.events, undo.output, &Event::type) < late)
+      owed.insert(undo.full_name());
+    else
+      text += " A late " + short_name(step.emits().front()) + " was undone.";
+  }
+  if (!owed.empty()) return text + " Still owes " + written_names(graph, owed) + ".";
+  return text + (parts.back().state == history::State::cancelled ? " Nothing is owed." : "");
+}
+
+}  // namespace
+
+std::string summarize(const SummaryInput& saga) {
+  if (saga.events.empty() || saga.model.participants.empty()) return "";
+  const history::Declared declared(saga.model);
+  const auto parts = history::standings(&declared, saga.events, saga.now);
+  std::string text;
+  for (const auto& part : parts)
+    text += (parts.size() > 1 ? " " + part.saga + ":" : "") + outcome_sentence(part, saga) +
+            wait_sentences(declared.graph(), part, saga);
+  for (const auto& sentence : obstacles(declared.graph(), saga)) text += sentence;
+  return (text + debt_sentences(declared.graph(), parts, saga)).erase(0, 1);
+}
+
+}  // namespace quadrille::replay
