@@ -57,7 +57,7 @@ void add_source(const SqlTokens& tokens, std::size_t first, SqlShape& shape) {
   const bool has_alias =
       next.is_name() && !next.is_any({"where", "join", "inner", "left", "right", "full", "cross", "natural", "on",
                                       "using", "order", "limit", "offset", "fetch", "tablesample"});
-  shape.sources.push_back({tokens[last].value, std::string((has_alias ? next : tokens[last]).text)});
+  shape.sources.push_back({tokens[last].value, std::string((has_alias ? next : tokens[last]).text), first});
 }
 
 void add_sources(const SqlTokens& tokens, SqlShape& shape) {
@@ -80,14 +80,32 @@ void add_sources(const SqlTokens& tokens, SqlShape& shape) {
   }
 }
 
-/// Marks the sources that the locking clause at `at` names, or all of them.
-void add_lock(const SqlTokens& tokens, std::size_t at, SqlShape& shape) {
+/// Whether the token at `source` is in the FROM list that the locking clause at `clause` applies to, or in a subquery
+/// of that list. The clause of an EXISTS does not count, because its point may be that there is no row.
+bool is_in_scope(const SqlTokens& tokens, std::size_t source, std::size_t clause) {
+  const int depth = tokens[clause].depth;
+  auto select = clause;
+  while (select > 0 && !(tokens[select].depth <= depth && tokens[select].is_any({"select", "perform", "table"})))
+    --select;
+  if (source < select || source > clause || tokens[select - 2].is("exists")) return false;
+  for (int level = tokens[source].depth; level > depth; --level) {
+    while (tokens[source].depth >= level) --source;
+    if (!tokens[source - 1].is_any({"from", "join", "lateral"})) return false;
+  }
+  return true;
+}
+
+/// Marks the sources that the locking clause at `clause` names, or all in its scope.
+void add_lock(const SqlTokens& tokens, std::size_t clause, SqlShape& shape) {
   shape.locks_rows = true;
-  at += tokens[at + 1].is("no") ? 4 : 2;
+  auto at = clause + (tokens[clause + 1].is("no") ? 4 : 2);
   std::set<std::string> aliases;
   for (; tokens[at].is(aliases.empty() ? "of" : ","); at += 2) aliases.insert(tokens[at + 1].value);
+  shape.claims_rows |= tokens[at].is("skip") || !shape.writes.empty();
+  if (tokens[clause].depth > 0 && !shape.claims_rows) return;
   for (auto& source : shape.sources)
-    source.is_locked |= aliases.empty() || aliases.contains(SqlTokens(source.alias)[0].value);
+    source.is_locked |= (aliases.empty() || aliases.contains(SqlTokens(source.alias)[0].value)) &&
+                        is_in_scope(tokens, source.token, clause);
 }
 
 }  // namespace

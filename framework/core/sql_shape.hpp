@@ -33,6 +33,8 @@ struct SqlShape {
   struct Source {
     std::string table;
     std::string alias;  ///< as SQL text
+    std::size_t token = 0;
+    /// A locking clause covers it, and either the statement's rows are the locked ones, or it `claims_rows`.
     bool is_locked = false;
   };
   Kind kind = Kind::other;
@@ -40,6 +42,7 @@ struct SqlShape {
   bool returns_rows = false;
   bool only_confirms = false;  ///< an INSERT, UPDATE or DELETE that ends in RETURNING 1
   bool locks_rows = false;
+  bool claims_rows = false;  ///< it locks rows and writes too, or skips locked rows
   bool has_order_by = false;
   bool is_simple = false;           ///< one SELECT that neither groups rows nor has a subquery
   bool may_change_session = false;  ///< as SET, CREATE TEMP TABLE and dynamic SQL may

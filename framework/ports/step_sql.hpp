@@ -15,7 +15,8 @@ struct SqlEffects {
   bool varies = false;        ///< see SqlShape
   bool is_lockable = false;   ///< a locking clause would lock all rows that its result depends on
   bool may_see_resources = true;
-  std::set<std::string> reads{};  ///< the tables that it reads without a lock
+  std::set<std::string> reads{};
+  std::set<std::string> unlocked{};  ///< those that it reads at least once without SqlShape::Source::is_locked
   std::set<SqlWrite> writes{};
 };
 
@@ -25,7 +26,7 @@ struct DeferredStatement {
   std::vector<std::string> parameters;
   SqlWrite write;              ///< its own, or the one that follows
   std::vector<SqlRow> rows{};  ///< the result that the step has relied on
-  bool takes_turn = false;     ///< see Transaction::lock_table()
+  bool takes_turn = false;     ///< see RowLocks::take_turn()
   bool repeats_query = false;
 };
 

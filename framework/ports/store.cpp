@@ -1,5 +1,6 @@
 #include "ports/store.hpp"
 
+#include "ports/row_locks.hpp"
 #include "ports/step_sql.hpp"
 
 #include <string>
@@ -56,6 +57,11 @@ BatchStart Transaction::start_batch(const BatchStart::Question& question) {
   start.histories = events().load_rest(question.aggregates, question.shape);
   start.calls = calls().of_jobs(question.keys_of_calls, question.commands);
   return start;
+}
+
+RowLocks& Transaction::row_locks() {
+  static RowLocks none;
+  return none;
 }
 
 DeferredFaults Transaction::send_deferred(std::span<const DeferredStatement* const> /*statements*/) {

@@ -76,9 +76,9 @@ struct CallStart {
 struct DeferredFaults;
 struct DeferredStatement;
 struct SqlEffects;
-struct SqlWrite;
 
 class HistoryStore;
+class RowLocks;
 
 /// One transaction; rolls back unless committed. Used by one thread.
 class Transaction {
@@ -124,8 +124,7 @@ class Transaction {
                                                                         std::span<const std::string> /*parameters*/) {
     return std::nullopt;
   }
-  /// Takes the table's turn, for which only other callers wait. `against_writers` also makes every writer wait.
-  virtual void lock_table(const SqlWrite& /*write*/, bool /*against_writers*/) {}
+  virtual RowLocks& row_locks();
   /// Marks the state of the counted resources and of the service's own tables, and returns to the newest mark.
   virtual void savepoint() { sql("SAVEPOINT quadrille_step", {}); }
   virtual void roll_back_to_savepoint() { sql("ROLLBACK TO SAVEPOINT quadrille_step", {}); }

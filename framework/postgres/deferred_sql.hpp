@@ -6,7 +6,7 @@
 
 namespace quadrille::postgres {
 
-/// See Transaction::lock_table().
+/// See RowLocks::take_turn().
 inline constexpr Statement take_turn{"wait for the other steps that read and then write a table",
                                      "SELECT pg_catalog.pg_advisory_xact_lock(pg_catalog.hashtextextended($1, 2))"};
 

@@ -18,6 +18,7 @@
 #include "postgres/plain_statements.hpp"
 #include "postgres/pool.hpp"
 #include "postgres/postgres_history.hpp"
+#include "postgres/row_locks.hpp"
 #include "postgres/session.hpp"
 #include "postgres/step_sql.hpp"
 #include "postgres/survey.hpp"
@@ -109,12 +110,7 @@ class PostgresTransaction final : public Transaction {
     if (!step_sql_.has_statements()) quantities_.remember_changes();
     return step_sql_.try_to_run(statement, parameters);
   }
-  void lock_table(const SqlWrite& write, bool against_writers) override {
-    step_sql(take_turn.text, std::span(&write.table, 1));
-    // A role that may update only some columns cannot lock the table, but it can lock each row.
-    if (against_writers && !try_step_sql("LOCK TABLE " + write.name + " IN SHARE ROW EXCLUSIVE MODE", {}))
-      static_cast<void>(try_step_sql("SELECT count(*) FROM (SELECT FROM " + write.name + " FOR NO KEY UPDATE) AS t", {}));
-  }
+  RowLocks& row_locks() override { return row_locks_; }
   [[nodiscard]] std::optional<std::vector<SqlRow>> query_alone(std::string_view statement,
                                                                std::span<const std::string> parameters) override {
     return as_fault_of_step([&] { return step_sql_.query_alone(statement, parameters); }, statement);
@@ -146,6 +142,7 @@ class PostgresTransaction final : public Transaction {
   Survey::Writes writes_;
   Session session_;
   StepSql step_sql_{session_};
+  PostgresRowLocks row_locks_{*this, session_};
   PostgresEventLog events_{session_};
   PostgresOutbox outbox_{session_, outlook_.first_in_outbox};
   PostgresInbox inbox_{session_};

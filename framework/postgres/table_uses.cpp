@@ -28,7 +28,7 @@ UNION ALL SELECT name, 'base', relname::text FROM uses JOIN pg_catalog.pg_class 
 UNION ALL SELECT name, 'function', proname::text FROM uses JOIN functions ON oid = used
 UNION ALL SELECT relname, 'trigger', proname::text FROM pg_catalog.pg_trigger JOIN functions f ON f.oid = tgfoid
   JOIN pg_catalog.pg_class c ON c.oid = tgrelid
-UNION ALL SELECT relname, '', '' FROM views WHERE ev_action::text ~ ':(hasSubLinks true|cteList \()'
+UNION ALL SELECT relname, '', '' FROM views WHERE ev_action::text ~ ':(hasSubLinks true|cteList \(|setOperations \{)'
 -- These are the oids of now(), random() and clock_timestamp().
 UNION ALL SELECT relname, 'varies', '' FROM views WHERE ev_action::text ~ ':funcid (1299|1598|2649) |SQLVALUEFUNCTION'
 UNION ALL SELECT DISTINCT proname, '', '' FROM pg_catalog.pg_proc WHERE prokind = 'a')";
@@ -60,18 +60,21 @@ struct TableUses::Walk {
   }
   void run(const SqlShape& shape) {
     effects.may_see_resources |= shape.names.contains("quadrille") || shape.names.contains("execute");
-    for (const auto& source : shape.sources) read(source.table, source.is_locked);
+    // A function that only reads returns a value also if it has found no row to lock.
+    const bool shows_locks = &shape == &effects.shape || shape.claims_rows;
+    for (const auto& source : shape.sources) read(source.table, source.is_locked && shows_locks);
     effects.varies |= shape.varies;
     for (const auto& function : shape.functions) call(function);
     for (const auto& one : shape.writes) write(one);
   }
   void read(const std::string& table, bool locks = false) {
     effects.may_see_resources |= table == "quantities" || table == "holds";
+    if (!is_in_trigger) effects.reads.insert(table);
     locks |= is_in_trigger;
-    if (!(locks ? called.insert("locks " + table) : effects.reads.insert(table)).second) return;
+    if (!(locks ? called.insert("locks " + table) : effects.unlocked.insert(table)).second) return;
     effects.varies |= of(table).varies;
     effects.is_lockable &= !of(table).hides_rows;
-    for (const auto& base : of(table).bases) read(base, locks);
+    for (const auto& base : of(table).bases) read(base, locks && !of(table).hides_rows);
     for (const auto& function : of(table).functions) call(function);
   }
   void call(const std::string& function) {

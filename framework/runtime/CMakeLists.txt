@@ -63,7 +63,7 @@ quadrille_library(runtime
     fencing/gate.cpp
     engine/job.cpp
     engine/key_guard.cpp
-    engine/read_guard.cpp
+    engine/read_guard.cpp engine/read_locks.cpp
     engine/scheduler.cpp
     engine/step_profiles.cpp
     engine/step_run.cpp

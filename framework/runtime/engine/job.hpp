@@ -131,9 +131,9 @@ class Job {
     bool was_interrupted = false;  ///< another instance has begun it
     bool has_timed_out = false;    ///< so its thread may still end the process
     EarlyLocks early_locks;
+    std::optional<SqlCommand> blocked_statement;  ///< see ReadGuard::blocked()
     /// The answers that it had when a run came to a call with ReadGuard::has_wide_lock().
     std::optional<std::ptrdiff_t> narrow_until;
-    bool locks_are_costly = false;  ///< see ReadGuard::is_costly()
     /// What was applied of its streams when its attempt began. Set if the attempt alone keeps the job admitted.
     std::optional<std::map<StreamName, std::uint64_t>> admitted_at;
     CrashCount crashes;

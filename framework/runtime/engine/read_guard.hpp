@@ -1,23 +1,21 @@
 #pragma once
 
 #include "core/recent.hpp"
+#include "ports/row_locks.hpp"
 #include "ports/step_sql.hpp"
 
 #include <mutex>
 
 namespace quadrille::runtime {
 
-/// A write for which a query has to hold.
-struct Need {
-  SqlWrite write;
-  std::string targets{};  ///< a query that locks the rows of the write, which spares a lock on its table
-  std::vector<std::string> parameters{};
-
-  auto operator<=>(const Need&) const = default;
+/// The locks that a query takes at once, because an earlier run has written what it reads.
+struct Needs {
+  std::set<SqlWrite> writes;
+  std::set<SqlCommand> targets;  ///< see LockedRows::query
 };
 
-/// By SqlShape::names of the query. Those under no names lock their tables at the start of the transaction.
-using EarlyLocks = std::map<std::set<std::string>, std::set<Need>>;
+/// By SqlShape::names of the query.
+using EarlyLocks = std::map<std::set<std::string>, Needs>;
 
 /// A set of statements that an instance has met recently. Thread-safe.
 class KnownStatements {
@@ -42,29 +40,38 @@ struct KnownQueries {
   KnownStatements unlockable;     ///< the server has refused them a locking clause
   KnownStatements after_calls;    ///< they have been sent in a run that must not be repeated
   KnownStatements before_writes;  ///< and such a run has written what they read
+  KnownStatements before_turns;   ///< and row locks were not enough for that
 };
 
 /// Prevents lost updates in one run of a step. Before the step writes a table that a query has read, that query is
 /// repeated under a lock. If its rows differ, the step runs again and takes the lock with the query.
 class ReadGuard {
  public:
-  struct Statement {
-    std::string text;
-    std::vector<std::string> parameters;
+  struct Statement : SqlCommand {
     SqlEffects effects;
     std::vector<SqlRow> rows{};
   };
+  /// Sends the statement. With `recovers`, an SqlError must not abort the transaction.
+  using Send = std::function<std::vector<SqlRow>(bool recovers)>;
   struct Check {
     std::size_t query;
-    Need need;
+    SqlWrite write;
+    bool is_first;  ///< of this query for such a write
+  };
+  /// What the job's earlier runs have found.
+  struct Terms {
+    EarlyLocks early;
+    bool is_narrow =
+        false;  ///< the step calls after its write, so it takes turns only with the same query and parameters
+    bool has_waited = false;            ///< for a lock, in vain
+    bool keeps_changing = false;        ///< a query has had other rows so often that it may never hold
+    std::optional<SqlCommand> blocked;  ///< see blocked()
   };
 
-  /// `is_narrow`: until its call, the step locks no table, and takes turns only with the same query and parameters.
-  ReadGuard(EarlyLocks early, bool is_narrow, KnownQueries& known)
-      : early_(std::move(early)), is_narrow_(is_narrow), known_(known) {}
+  ReadGuard(Terms terms, KnownQueries& known);
 
-  /// Remembers a statement that has run, if it has returned what it has read without a lock.
-  void note(const Statement& statement);
+  /// Remembers a query that has run outside the transaction.
+  void note(const Statement& query) { remember({query}); }
   /// The queries so far are checked only for writes that overwrite, because a rerun might leave out this call.
   /// After a call in a transaction, which may carry an id that it has drawn, that holds for later queries too.
   void note_call(bool is_in_transaction);
@@ -78,53 +85,96 @@ class ReadGuard {
   [[nodiscard]] std::vector<Check> checks_before(const Statement& writer);
   /// The checks and the write for a shared transaction. Empty if a check is not possible there.
   [[nodiscard]] std::vector<DeferredStatement> deferred(std::span<const Check> checks, const Statement& write);
-  /// False if the step has to run again.
-  [[nodiscard]] bool holds(Transaction& transaction, const Check& check, const Statement& writer);
   [[nodiscard]] bool locks_early(const SqlEffects& query) const {
-    return query.shape.returns_rows && early_.contains(query.shape.names);
+    return query.shape.returns_rows && terms_.early.contains(query.shape.names);
   }
   /// Called once, before the step's first statement in its own transaction.
-  void lock_tables(Transaction& transaction);
-  /// Runs any statement, under the locks that it is known to need.
-  [[nodiscard]] std::vector<SqlRow> run(Transaction& transaction, const Statement& statement, bool with_savepoint);
+  void begin(Transaction& transaction);
+  /// Runs any statement after its checks, under the locks that it is known to need. Nothing, and no effect, if the step
+  /// has to run again.
+  [[nodiscard]] std::optional<std::vector<SqlRow>> run(Transaction& transaction, const Statement& statement,
+                                                       std::span<const Check> checks, const Send& send);
 
   /// For another run of the job.
   [[nodiscard]] const EarlyLocks& needed() const { return needed_; }
-  /// Other jobs of the step could use needed() only by locking a whole table.
-  [[nodiscard]] bool is_costly() const { return is_costly_; }
+  /// After a lock timeout: the statement that has waited with a turn. The next run waits for it first, without one.
+  [[nodiscard]] std::optional<SqlCommand> blocked() const {
+    return has_turn_ && control_of(last_sent_.text) == SqlControl::none ? last_sent_ : terms_.blocked;
+  }
 
  private:
   struct Query : Statement {
-    std::set<Need> early{};  ///< whose locks it has run under
-    std::set<Need> checked{};
+    std::set<SqlWrite> early{};  ///< whose locks it has run under
+    std::set<SqlWrite> checked{};
+    std::optional<std::string> snapshot{};  ///< from before it was last seen to hold
+    std::set<std::string> versions{};       ///< of rows that were locked by then
+    bool avoids_row_locks = false;
     bool precedes_call = false;  ///< or follows one in its transaction
     bool follows_savepoint = false;
-    bool follows_write = false;   ///< of a table that it reads
-    bool precedes_write = false;  ///< the same
+    bool precedes_write = false;  ///< of a table that it reads
+
+    /// Only then does another result prove that someone else has written.
+    [[nodiscard]] bool is_comparable() const;
+    /// Its own locking clause does what the guard would do.
+    [[nodiscard]] bool has_locked_for(const Statement& writer, const SqlWrite& write) const;
+    [[nodiscard]] bool has_same_rows(Transaction& transaction) const;
   };
   enum class Lock : std::uint8_t {
-    rows,   ///< those that the query returns
-    turn,   ///< see Transaction::lock_table()
-    table,  ///< the turn, and the rows of the write if they are known, or else all rows
+    rows,     ///< those that the query returns
+    turn,     ///< see RowLocks::take_turn()
+    targets,  ///< the turn, and the rows of each write
   };
-  [[nodiscard]] Lock lock_for(const Statement& query, const SqlWrite& write, bool has_rows) const;
-  [[nodiscard]] static Need need_of(Lock lock, const SqlWrite& write, const Statement& writer);
-  /// Runs the query with a locking clause, if it can have one.
-  std::optional<std::vector<SqlRow>> lock_rows(Transaction& transaction, const Statement& query, const SqlWrite& write);
-  void lock_table(Transaction& transaction, const Statement& query, const Need& need, bool against_writers);
+  /// What the checks of one statement share.
+  struct Writing {
+    const Statement& statement;
+    std::optional<LockedRows> stated{};  ///< the rows of an UPDATE or DELETE
+    std::vector<Check> open{};           ///< only the write itself can tell their rows
+  };
+  /// Sending it twice has no further effect. Dynamic SQL may write anything.
+  [[nodiscard]] static bool is_repeatable(const SqlEffects& query) {
+    return query.writes.empty() && !query.may_see_resources;
+  }
+  /// A statement such as INSERT ... SELECT count(*) reads and writes by itself.
+  [[nodiscard]] static bool reads_its_table(const SqlShape& shape, const SqlWrite& write);
+  void remember(Query query);
+  /// After a call, a second run may be parked.
+  [[nodiscard]] bool is_worth_a_rerun(const Check& check, const Statement& writer) const;
+  void note_sent(const Statement& statement);
+  [[nodiscard]] Lock lock_for(const Query& query, const SqlWrite& write, bool has_rows) const;
 
-  const EarlyLocks early_;
-  const bool is_narrow_;
-  EarlyLocks needed_ = early_;
+  // read_locks.cpp
+  /// Runs the query with a locking clause, if it can have one.
+  std::optional<std::vector<SqlRow>> lock_rows(Transaction& transaction, Query& query, const SqlWrite& write);
+  /// The wide turn is that of the table, and a narrow one that of the query with its parameters.
+  void take_turn(Transaction& transaction, const Statement& query, const std::string& table);
+  void take_snapshot(Transaction& transaction, Query& query);
+  [[nodiscard]] bool holds(Transaction& transaction, const Check& check, Writing& writing);
+  [[nodiscard]] GuardedWrite guarded(Transaction& transaction, const Writing& writing, std::function<void()> send);
+  /// Whether the step may overwrite these rows with what it has computed from the query.
+  [[nodiscard]] bool may_overwrite(Transaction& transaction, Query& query, const LockedRows& targets);
+  /// Such a run must not be repeated, so a query locks at once unless it is known to precede no write.
+  void lock_after_call(Transaction& transaction, const Statement& query);
+  /// Returns the rows that a locking clause has found.
+  [[nodiscard]] std::set<std::vector<SqlRow>> lock_early(Transaction& transaction, Query& query);
+
+  Terms terms_;
+  EarlyLocks needed_;
   KnownQueries& known_;
   std::vector<Query> queries_;
-  std::set<std::string> written_;
   std::vector<std::string> first_queries_;  ///< for KnownQueries::after_calls
+  std::string first_snapshot_;
+  std::set<std::string> old_versions_;  ///< of rows that no one else has changed since then
+  std::map<std::set<std::string>, std::set<std::string>>
+      early_versions_;  ///< of the targets of each entry of EarlyLocks
+  SqlCommand last_sent_;
   bool has_called_ = false;
   bool is_pinned_ = false;  ///< it has called in its transaction
+  bool has_written_ = false;
+  bool has_written_before_call_ = false;
   bool has_savepoint_ = false;
+  bool has_own_locks_ = false;  ///< a query with a locking clause has returned rows
+  bool has_turn_ = false;
   bool has_wide_lock_ = false;
-  bool is_costly_ = false;
 };
 
 }  // namespace quadrille::runtime

@@ -10,8 +10,9 @@ std::chrono::nanoseconds start_interval(const StepLimit& limit) {
   return std::chrono::ceil<std::chrono::nanoseconds>(std::chrono::duration<double>(1 / limit.rate));
 }
 
+/// Leaves out the targets, because other jobs write other rows.
 void add_locks(const EarlyLocks& from, EarlyLocks& to) {
-  for (const auto& [query, needs] : from) to[query].insert(needs.begin(), needs.end());
+  for (const auto& [query, needs] : from) to[query].writes.insert(needs.writes.begin(), needs.writes.end());
 }
 
 }  // namespace
@@ -58,7 +59,7 @@ void StepProfiles::observe(const Job& job, std::chrono::nanoseconds own_time, bo
 }
 
 void StepProfiles::note_early_locks(const Job& job) {
-  if (job.state.early_locks.empty() || job.state.locks_are_costly) return;
+  if (job.state.early_locks.empty()) return;
   note_own_transaction(job);
   for (const auto& step : job.about.steps) {
     auto& profile = of(step);

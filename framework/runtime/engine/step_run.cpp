@@ -84,7 +84,8 @@ std::optional<StepSession::Result> StepRun::run() {
   auto& state = job->state;
   state.calls.records = unit_.journal().calls.records;
   state.early_locks = session.reads().needed();
-  state.locks_are_costly |= session.reads().is_costly();
+  const bool was_busy = failure && failure->kind == Failure::Kind::busy;
+  state.blocked_statement = was_busy ? session.reads().blocked() : std::nullopt;
   if (result->rerun == Rerun::call && session.reads().has_wide_lock()) state.narrow_until = job->answers();
   if (result->rerun || failure) result->own.reset();
   if (result->rerun == Rerun::rows_changed && ++state.changed_reads > environment_.tuning.free_changed_reads) {

@@ -25,7 +25,12 @@ StepSession::StepSession(StepEnvironment& environment, const Job& job, Terms ter
             return balances;
           },
           environment.balances),
-      reads_(terms_.habits.early_locks, job.answers() <= job.state.narrow_until.value_or(-1), environment.queries) {}
+      reads_({.early = terms_.habits.early_locks,
+              .is_narrow = job.answers() <= job.state.narrow_until.value_or(-1),
+              .has_waited = job.state.busy_runs > 0,
+              .keeps_changing = job.state.changed_reads > environment.tuning.free_changed_reads / 2,
+              .blocked = job.state.blocked_statement},
+             environment.queries) {}
 
 void StepSession::restart(Rerun reason) {
   if (!result_.rerun) result_.rerun = reason;
@@ -79,7 +84,7 @@ void StepSession::open(const char* reason) {
     result_.own = std::move(own);
     result_.own_reason = reason;
     is_open_ = true;
-    reads_.lock_tables(*result_.own->transaction);
+    reads_.begin(*result_.own->transaction);
   });
 }
 

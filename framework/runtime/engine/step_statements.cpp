@@ -8,7 +8,7 @@ namespace quadrille::runtime {
 std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const std::string> parameters) {
   const bool undoes = statement == detail::undo_sql_statement;
   if (undoes && !is_open_ && !has_deferred_sql_) return {};
-  ReadGuard::Statement one{std::string(statement), {parameters.begin(), parameters.end()}, {}};
+  ReadGuard::Statement one{{std::string(statement), {parameters.begin(), parameters.end()}}, {}};
   auto& effects = one.effects;
   guarded([&] { effects = environment_.store.inspect(statement, !is_open_); });
   effects.is_plain &= std::ranges::none_of(
@@ -46,12 +46,20 @@ std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const
                                environment_.rejected_statements.contains(one.text);
   std::optional<Rerun> rerun;
   in_own_transaction(reason, with_resources, [&](Transaction& transaction) {
-    if (!std::ranges::all_of(checks, [&](const auto& check) { return reads_.holds(transaction, check, one); })) {
-      rerun = Rerun::rows_changed;
-      return;
-    }
+    const auto send = [&](bool recovers) {
+      std::vector<SqlRow> sent;
+      timed(one.text, [&] {
+        sent = recovers || needs_savepoint ? transaction.step_sql(one.text, one.parameters)
+                                           : transaction.step_sql_without_savepoint(one.text, one.parameters);
+      });
+      return sent;
+    };
     try {
-      timed(one.text, [&] { one.rows = reads_.run(transaction, one, needs_savepoint); });
+      auto rows = reads_.run(transaction, one, checks, send);
+      if (rows)
+        one.rows = std::move(*rows);
+      else
+        rerun = Rerun::rows_changed;
     } catch (const SqlError&) {
       environment_.rejected_statements.set(one.text, true);
       if (needs_savepoint) throw;
@@ -60,7 +68,6 @@ std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const
   });
   if (rerun) restart(*rerun);
   reads_.note_control(control, undoes);
-  reads_.note(one);
   return std::move(one.rows);
 }
 
@@ -110,7 +117,7 @@ std::optional<std::vector<SqlRow>> StepSession::query_alone(const ReadGuard::Sta
 std::optional<Rerun> StepSession::repeat_deferred(Transaction& transaction, bool with_resources) try {
   for (auto& change : std::exchange(result_.deferred.changes, {})) {
     if (const auto* statement = std::get_if<DeferredStatement>(&change)) {
-      if (statement->takes_turn) transaction.lock_table(statement->write, false);
+      if (statement->takes_turn) transaction.row_locks().take_turn(statement->write.table);
       if (transaction.step_sql(statement->text, statement->parameters) != statement->rows)
         return statement->repeats_query ? Rerun::rows_changed : Rerun::wrong_prediction;
     } else if (const auto* resource = std::get_if<ResourceUse>(&change); resource == nullptr) {

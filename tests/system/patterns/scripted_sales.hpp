@@ -41,6 +41,24 @@ class ScriptedSales : public PatternSystem {
     Code on_charge;
   };
 
+  [[nodiscard]] std::multimap<std::string, std::string> settings_of(int instance, int port) const {
+    return {{"nats-url", system_->nats_url("kiosk")},
+            {"database-url", system_->service_url("kiosk")},
+            {"instance", std::to_string(instance)},
+            {"http", "127.0.0.1:" + std::to_string(port)}};
+  }
+
+  static void submit(Runtime& runtime, int sale) {
+    const auto id = std::to_string(sale);
+    EXPECT_TRUE(eventually([&] {
+      try {
+        return runtime.submit("Open", make<kiosk::OpenSale>("id: '" + id + "'"), id).key == id;
+      } catch (const CommandRefused&) {
+        return false;
+      }
+    }));
+  }
+
   /// Runs the code as step Charge for a few sales, and then for the others at once. The sales go to the instances in
   /// turn. `metrics_` gets those of one instance.
   template <class Base = kiosk::steps::Kiosk>
@@ -52,24 +70,13 @@ class ScriptedSales : public PatternSystem {
     int port = 0;
     for (int instance = 0; instance < instances; ++instance) {
       port = embedded::free_port();
-      const std::multimap<std::string, std::string> settings{{"nats-url", system_->nats_url("kiosk")},
-                                                             {"database-url", system_->service_url("kiosk")},
-                                                             {"instance", std::to_string(instance)},
-                                                             {"http", "127.0.0.1:" + std::to_string(port)}};
-      runtimes.emplace_front(service, settings).start();
+      runtimes.emplace_front(service, settings_of(instance, port)).start();
     }
     for (const auto& [first, end] : {std::pair(0, 10), std::pair(10, sales)}) {
       std::vector<std::jthread> clients;
       for (int sale = first; sale < end; ++sale)
-        clients.emplace_back([&runtime = *std::next(runtimes.begin(), sale % instances), id = std::to_string(sale)] {
-          EXPECT_TRUE(eventually([&] {
-            try {
-              return runtime.submit("Open", make<kiosk::OpenSale>("id: '" + id + "'"), id).key == id;
-            } catch (const CommandRefused&) {
-              return false;
-            }
-          }));
-        });
+        clients.emplace_back(
+            [&runtime = *std::next(runtimes.begin(), sale % instances), sale] { submit(runtime, sale); });
       ASSERT_TRUE(records("kiosk", "Charged|Declined", end)) << runtimes.front().failure();
     }
     if (const auto answer = httplib::Client("127.0.0.1", port).Get("/metrics")) metrics_ = answer->body;

@@ -13,7 +13,7 @@ constexpr const char* wallet_schema = R"(
   CREATE TABLE numbers (n bigint);
   CREATE TABLE balances (account int, cents bigint);
   CREATE VIEW purses AS TABLE wallets;
-  CREATE VIEW nested AS SELECT a AS account, (SELECT cents FROM wallets WHERE account = a) FROM generate_series(0, 9) a;
+  CREATE VIEW nested AS SELECT a AS account, (SELECT cents FROM wallets WHERE account = a) FROM generate_series(0, 21) a;
   CREATE FUNCTION cents_of(int) RETURNS bigint LANGUAGE plpgsql AS
     'BEGIN RETURN (SELECT cents FROM wallets WHERE account = $1); END';
   CREATE FUNCTION store(int, bigint) RETURNS void LANGUAGE sql AS
@@ -32,6 +32,9 @@ constexpr std::array wallet_reads{"SELECT cents FROM wallets WHERE account = $1"
                                   "SELECT sum(cents) FROM wallets WHERE account = $1",
                                   "WITH w AS (TABLE wallets) SELECT cents FROM w WHERE account = $1",
                                   "SELECT cents FROM rates r, wallets WHERE account = $1 FOR SHARE OF r",
+                                  "SELECT (SELECT cents FROM wallets WHERE account = $1) FROM rates FOR SHARE",
+                                  "SELECT cents FROM purses WHERE account = $1 FOR UPDATE",
+                                  "SELECT coalesce((SELECT cents FROM wallets WHERE account = $1 FOR UPDATE), 0)",
                                   "SELECT cents_of($1)"};
 /// The first three also create the wallet.
 constexpr std::array wallet_writes{
@@ -64,16 +67,15 @@ void run_script(std::uint32_t seed, const RunSql& run, const std::function<void(
     run("INSERT INTO numbers SELECT coalesce(max(n), 0) + 1 FROM numbers", {});
     return;
   }
-  const bool may_be_new = random() % 4 == 0;
-  const auto account = std::to_string(may_be_new ? 2 + random() % 8 : random() % 2);
+  const bool may_be_new = random() % 2 == 0;
+  const auto account = std::to_string(may_be_new ? 2 + random() % 20 : random() % 2);
   const auto cents = static_cast<std::int64_t>(1 + random() % 1000);
   if (kind < 5) {
     run(wallet_additions.at(random() % (may_be_new ? 2 : wallet_additions.size())), {account, std::to_string(cents)});
     return;
   }
   const auto form = random() % wallet_reads.size();
-  if (random() % 4 == 0 || (may_be_new && form == 1))
-    run("INSERT INTO wallets VALUES ($1, 0) ON CONFLICT DO NOTHING", {account});
+  if (random() % 4 == 0) run("INSERT INTO wallets VALUES ($1, 0) ON CONFLICT DO NOTHING", {account});
   const auto before = run(wallet_reads.at(form), {account});
   if (random() % 5 == 0) call();
   run(wallet_writes.at(random() % (may_be_new ? 3 : wallet_writes.size())), {account, std::to_string(before + cents)});
@@ -84,8 +86,10 @@ class MixesOfSql : public ScriptedSales, public ::testing::WithParamInterface<st
 
 TEST_P(MixesOfSql, LeaveTheTablesOfASerialRunOnTwoInstances) {
   create(wallet_schema);
-  const auto step_with = [](std::uint32_t first_seed) -> Code {
-    return [first_seed](Step& step, int sale) {
+  std::atomic<bool> has_begun = false;
+  const auto step_with = [&](std::uint32_t first_seed) -> Code {
+    return [&has_begun, first_seed](Step& step, int sale) {
+      if (sale >= 10) has_begun = true;
       const auto run = [&](const std::string& text, const std::vector<std::string>& parameters) {
         const auto rows = step.sql(text, parameters);
         return rows.empty() || rows[0].empty() ? 0 : std::stoll("0" + rows[0][0].value_or(""));
@@ -95,7 +99,23 @@ TEST_P(MixesOfSql, LeaveTheTablesOfASerialRunOnTwoInstances) {
     };
   };
   const auto first_seed = GetParam() * 1000;
-  sell(step_with(first_seed), step_with(first_seed + sales), 2);
+  std::string outside_writes;
+  {
+    const std::jthread outside_writer([&](const std::stop_token& stop) {
+      pqxx::connection connection(system_->owner_url("kiosk"));
+      for (std::mt19937 random(first_seed); !stop.stop_requested();) {
+        if (!has_begun) {
+          std::this_thread::sleep_for(std::chrono::milliseconds(5));
+          continue;
+        }
+        const auto addition =
+            "SELECT add(" + std::to_string(random() % 2 == 0 ? random() % 2 : random() % 22) + ", 1);";
+        pqxx::nontransaction(connection).exec(addition + "SELECT pg_sleep(0.02)");
+        outside_writes += addition;
+      }
+    });
+    sell(step_with(first_seed), step_with(first_seed + sales), 2);
+  }
 
   pqxx::connection serial(system_->owner_url("kiosk"));
   pqxx::nontransaction work(serial);
@@ -107,7 +127,7 @@ TEST_P(MixesOfSql, LeaveTheTablesOfASerialRunOnTwoInstances) {
         .as<std::string>();
   };
   const auto concurrent = tables();
-  work.exec("TRUNCATE wallets, numbers; INSERT INTO wallets VALUES (0, 0), (1, 0)");
+  work.exec("TRUNCATE wallets, numbers; INSERT INTO wallets VALUES (0, 0), (1, 0);" + outside_writes);
   const auto run = [&](std::string text, const std::vector<std::string>& parameters) {
     for (std::size_t at = 0; (at = text.find('$')) != std::string::npos;)
       text.replace(at, 2, parameters.at(text[at + 1] - '1'));
@@ -119,6 +139,44 @@ TEST_P(MixesOfSql, LeaveTheTablesOfASerialRunOnTwoInstances) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, MixesOfSql, ::testing::Range(1U, campaign_size(4U, 31U)));
+
+TEST_F(SharedRows, SortedLocksWithMissingRowsDoNotDeadlock) {
+  create(wallet_schema);
+  sell([](Step& step, int sale) {
+    step.call("charge", [](const auto&) {});
+    for (const int account : std::set{0, sale % 2 == 0 ? -100 - sale : 100 + sale}) {
+      const auto rows = step.query<int>("SELECT cents FROM wallets WHERE account = $1 FOR UPDATE", account);
+      step.query(wallet_writes[0], account, rows.empty() ? 1 : std::get<0>(rows[0]) + 1);
+    }
+    return true;
+  });
+  EXPECT_EQ(sql("kiosk", "SELECT sum(cents) FROM wallets"), 2 * sales);
+  EXPECT_EQ(sql("kiosk", "SELECT deadlocks FROM pg_stat_database WHERE datname = current_database()"), 0);
+}
+
+TEST_F(SharedRows, RunThatHasWrittenLocksAMissingRowBeforeItsCall) {
+  create(wallet_schema);
+  sell([](Step& step, int sale) {
+    step.query("INSERT INTO sales VALUES ($1) RETURNING id", sale);
+    const auto rows = step.query<int>("SELECT cents FROM wallets WHERE account = $1 FOR UPDATE", 10 + sale / 8);
+    step.call("charge", [](const auto&) {});
+    return step.query(wallet_writes[0], 10 + sale / 8, rows.empty() ? 1 : std::get<0>(rows[0]) + 1).empty();
+  });
+  EXPECT_EQ(sql("kiosk", "SELECT sum(cents) FROM wallets"), sales);
+  EXPECT_EQ(counted("step_reruns_total", "rows_changed"), 0);
+}
+
+TEST_F(SharedRows, RowsThatAStepHasLockedNeedNoTurn) {
+  sql("kiosk", "INSERT INTO sales SELECT generate_series(1, 100)");
+  sell([](Step& step, int sale) {
+    const auto* claim = sale % 2 == 0 ? "SELECT id FROM sales LIMIT 1 FOR UPDATE"
+                                      : "WITH free AS (SELECT id FROM sales LIMIT 1 FOR UPDATE SKIP LOCKED) TABLE free";
+    step.query("DELETE FROM sales WHERE id = $1", std::get<0>(step.query<int>(claim).at(0)));
+    return step.query("SELECT FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'advisory'").empty();
+  });
+  EXPECT_EQ(events("kiosk", "Charged"), sales);
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales"), 100 - sales);
+}
 
 TEST_F(SharedRows, RoleThatMayUpdateOneColumnLosesNoUpdate) {
   sql("kiosk", "REVOKE ALL ON tally FROM PUBLIC; GRANT SELECT, UPDATE (n) ON tally TO PUBLIC");
@@ -198,6 +256,21 @@ TEST_F(SharedRows, RunThatHasCalledWithADrawnIdLocksAtOnce) {
     return step.query("UPDATE tally SET n = $1", before + 1).empty();
   });
   EXPECT_EQ(sql("kiosk", "TABLE tally"), sales);
+  EXPECT_EQ(counted("step_reruns_total", "rows_changed"), 0);
+}
+
+TEST_F(SharedRows, RunThatHasCalledIsNotRepeatedForARowThatItHasLocked) {
+  create(wallet_schema);
+  sell([](Step& step, int sale) {
+    step.query("INSERT INTO sales VALUES ($1) RETURNING id", sale);
+    step.call("charge", [](const auto&) {});
+    for (const int account : {100 + sale, 0}) {
+      const auto rows = step.query<int>("SELECT cents FROM wallets WHERE account = $1 FOR UPDATE", account);
+      step.query(wallet_writes[0], account, rows.empty() ? 1 : std::get<0>(rows[0]) + 1);
+    }
+    return true;
+  });
+  EXPECT_EQ(sql("kiosk", "SELECT sum(cents) FROM wallets"), 2 * sales);
   EXPECT_EQ(counted("step_reruns_total", "rows_changed"), 0);
 }
 

@@ -62,19 +62,69 @@ TEST(SqlShape, FindsTheTablesThatAreRead) {
 
 TEST(SqlLocks, AreDerivedFromQueriesAndWrites) {
   EXPECT_EQ(with_row_locks("SELECT n FROM a, t x; -- why", "t"), "SELECT n FROM a, t x FOR NO KEY UPDATE OF x");
-  EXPECT_EQ(lock_targets("UPDATE s.t SET n = $2, m = $1 FROM a JOIN b USING (k) WHERE id >= $1 RETURNING $3"),
-            "SELECT count(*) FROM (SELECT 1, $2::text, $3::text FROM  s.t,  a JOIN b USING (k) WHERE  id >= $1 "
-            "FOR NO KEY UPDATE OF t) AS t");
-  EXPECT_EQ(lock_targets("DELETE FROM t x USING u;"),
-            "SELECT count(*) FROM (SELECT 1 FROM  t x,  u FOR NO KEY UPDATE OF x) AS t");
-  EXPECT_EQ(lock_targets("INSERT INTO t VALUES (1)"), "");
+  EXPECT_EQ(
+      lock_targets("UPDATE s.t SET n = $2, m = $1 FROM a JOIN b USING (k) WHERE id >= $1 RETURNING $3", true),
+      "SELECT DISTINCT v FROM (SELECT t.xmin::text, $2::text, $3::text FROM  s.t,  a JOIN b USING (k) WHERE  id >= $1 "
+      "FOR NO KEY UPDATE OF t) AS t (v)");
+  EXPECT_EQ(lock_targets("DELETE FROM t x USING u;", false),
+            "SELECT DISTINCT v FROM (SELECT NULL FROM  t x,  u FOR NO KEY UPDATE OF x) AS t (v)");
+  EXPECT_EQ(lock_targets("INSERT INTO t VALUES (1)", true), "");
+  EXPECT_TRUE(is_lookup("SELECT count(*) FROM t WHERE t.a = $1::int AND b = '<' ORDER BY a, b FOR UPDATE;"));
+  for (const std::string rest : {"", "WHERE a <= $1", "WHERE a = $1 OR b = $2", "WHERE a = ANY($1)", "WHERE a && $1"})
+    EXPECT_FALSE(is_lookup("SELECT FROM t " + rest)) << rest;
+  const auto condition = condition_of("SELECT n FROM t WHERE id = $1 FOR UPDATE", {"7"});
+  EXPECT_EQ(condition_of("UPDATE t SET n = $1 WHERE id=$2 RETURNING n", {"1", "7"}), condition);
+  EXPECT_NE(condition_of("UPDATE t SET n = $2 WHERE id = $1", {"1", "7"}), condition);
+  EXPECT_EQ(insert_returning("INSERT INTO t VALUES (1); -- why", "t", "k"), "INSERT INTO t VALUES (1) RETURNING k");
+  EXPECT_EQ(insert_returning("INSERT INTO t TABLE u RETURNING n", "t", "k"), "INSERT INTO t TABLE u RETURNING n, k");
+  EXPECT_EQ(insert_returning("WITH a AS (INSERT INTO t TABLE u) INSERT INTO u TABLE v", "t", "k"), "");
+}
+
+TEST(SqlShape, LockingClauseCoversOnlyItsOwnTables) {
+  const auto locked = [](std::string_view statement) {
+    std::string tables;
+    for (const auto& source : shape_of(statement).sources) tables += source.is_locked ? source.table : "";
+    return tables;
+  };
+  EXPECT_EQ(locked("SELECT (SELECT n FROM a) FROM b JOIN (SELECT FROM c) x ON n IN (TABLE d), e FOR UPDATE"), "bce");
+  EXPECT_EQ(locked("WITH w AS (TABLE a) SELECT FROM b, c x FOR UPDATE OF x"), "c");
+  EXPECT_EQ(locked("SELECT count(*) FROM (SELECT FROM a FOR UPDATE) x, b"), "");
+  EXPECT_EQ(locked("DELETE FROM t USING a WHERE id = (SELECT id FROM b FOR UPDATE)"), "b");
+  EXPECT_EQ(locked("UPDATE t SET n = 1 WHERE NOT EXISTS (SELECT FROM t FOR UPDATE)"), "");
+  EXPECT_EQ(locked("BEGIN SELECT n INTO v FROM a; PERFORM FROM b FOR UPDATE; END"), "b");
 }
 
 TEST(SqlTokens, StayWithinAnyText) {
-  constexpr std::array pieces{
-      "'",    "\"",   "E'", "\\", "$", "$a$", "$$",   "$1", "/*",    "*/",      "--",     "\n",     " ",
-      "(",    ")",    ";",  ".",  ",", "a",   "\xc3", "=",  " set ", "update ", " from ", "delete", "insert into ",
-      " as ", " for "};
+  constexpr std::array pieces{"'",
+                              "\"",
+                              "E'",
+                              "\\",
+                              "$",
+                              "$a$",
+                              "$$",
+                              "$1",
+                              "/*",
+                              "*/",
+                              "--",
+                              "\n",
+                              " ",
+                              "(",
+                              ")",
+                              ";",
+                              ".",
+                              ",",
+                              "a",
+                              "\xc3",
+                              "=",
+                              " set ",
+                              "update ",
+                              " from ",
+                              "delete",
+                              "insert into ",
+                              " as ",
+                              " for ",
+                              " for update ",
+                              "select "};
   std::mt19937 random(92);
   for (int i = 0; i < 20'000; ++i) {
     std::string text;
@@ -87,7 +137,8 @@ TEST(SqlTokens, StayWithinAnyText) {
       rest = token.data() + token.size();
     }
     ASSERT_LE(rest, text.data() + text.size()) << text;
-    ASSERT_EQ(lock_targets(text).empty(), !tokens[0].is_any({"update", "delete"})) << text;
+    ASSERT_EQ(lock_targets(text, true).empty(), !tokens[0].is_any({"update", "delete"})) << text;
+    ASSERT_LE(insert_returning(text, "a", "").size(), text.size() + 11) << text;
     ASSERT_LE(shape_of(text).end, text.size()) << text;
   }
 }

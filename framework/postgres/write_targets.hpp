@@ -1,0 +1,45 @@
+#pragma once
+
+#include "postgres/trial.hpp"
+
+namespace quadrille::postgres {
+
+/// Finds and locks the rows of one table that a write replaces, by rehearsing it. An upsert returns their keys. For any
+/// other write, a cursor from before it shows which rows are gone: first among those that an index finds for the
+/// write's values, and then among all.
+class WriteTargets {
+ public:
+  WriteTargets(Transaction& transaction, Session& session, const SqlCommand& write, const std::string& oid);
+
+  [[nodiscard]] const std::string& table() const { return table_; }
+  /// Searches until it has found `expected` rows. `has_missed`: the last search was not enough.
+  [[nodiscard]] const LockedRows& lock(std::size_t expected, bool has_missed);
+  /// After the write: how many of the locked rows it has replaced.
+  [[nodiscard]] std::int64_t count_replaced();
+  /// No search could lock further rows.
+  [[nodiscard]] bool is_exhausted() const { return is_exhausted_; }
+
+ private:
+  /// Each row has its key or version, its tableoid and its ctid.
+  using Found = std::vector<SqlRow>;
+  [[nodiscard]] Found returned_by_write();
+  [[nodiscard]] std::optional<Found> replaced_where(const SqlCommand& condition);
+  [[nodiscard]] Found gone_of(const Found& rows);
+  [[nodiscard]] SqlCommand lock_query(const Found& rows) const;
+
+  Transaction& transaction_;
+  Session& session_;
+  const SqlCommand& write_;
+  std::string table_;
+  bool has_system_columns_ = false;  ///< a grant on some columns does not include them
+  // SQL text
+  std::string name_;
+  std::string key_;      ///< a row's unique key as JSON, or NULL
+  std::string has_key_;  ///< whether its key is in the array $1
+  std::vector<std::string> index_conditions_;
+
+  LockedRows locked_;
+  bool is_exhausted_ = false;
+};
+
+}  // namespace quadrille::postgres
