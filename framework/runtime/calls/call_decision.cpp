@@ -50,9 +50,11 @@ CallDecision decide_call(std::span<const KnownCall> journal, const CallRequest& 
   const bool replaces = is_new && !request.begun && !first_call(journal, false, [&](const CallRecord& call) {
                           return call.request == request.request && call.is_dismissed();
                         });
-  const auto passed =
-      first_call(journal, false, [](const auto& call) { return call.stands() && !call.is_confirmed(); });
-  if (replaces && passed) return {park, *passed, Reason::passed_over};
+  const auto passed = std::ranges::find_if(journal, [](const KnownCall& call) {
+    return !call.is_reached && !call.is_left_out && call.record->stands() && !call.record->is_confirmed();
+  });
+  if (replaces && passed != journal.end())
+    return {park, static_cast<std::size_t>(passed - journal.begin()), Reason::passed_over};
   if (!index) return {begin, 0, Reason::none, replaces};
 
   // Rules 2 and 4: a stored result is replayed, and any other call is sent within its window.

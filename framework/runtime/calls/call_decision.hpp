@@ -15,7 +15,8 @@ using ResendWindow = std::optional<std::chrono::milliseconds>;  ///< empty: the 
 /// A call that the running step has made for its job, in this attempt or an earlier one.
 struct KnownCall {
   const CallRecord* record = nullptr;
-  bool is_reached = false;  ///< by this attempt
+  bool is_reached = false;   ///< by this attempt
+  bool is_left_out = false;  ///< see DiscardedRuns
 };
 
 struct CallRequest {

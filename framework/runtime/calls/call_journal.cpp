@@ -82,10 +82,28 @@ Error needs_operator(const CallRecord& call, const std::string& why) {
               "; check it at the provider, reverse it if necessary, and run `quadrille calls settle`"};
 }
 
+void CallJournal::leave_out_answers(TimePoint now) {
+  if (!calls.discarded) return;
+  for (std::size_t i = 0; i < calls.records.size(); ++i) {
+    auto& call = calls.records[i];
+    if (reached.contains(i) || !call.stands() || !call.has_provider_answer()) continue;
+    const auto may_be_reversed = [&](std::size_t index) {
+      const auto& earlier = calls.records[index];
+      return earlier.stands() && earlier.position < call.position &&
+             (calls.discarded->may_have_reversed || call.names(earlier));
+    };
+    if (std::ranges::any_of(reached, may_be_reversed)) continue;
+    abandon(call, now);
+    left_out.insert(i);
+    unsaved.insert(i);
+  }
+}
+
 void CallJournal::check_none_is_left(const Part& part) const {
   for (std::size_t i = 0; i < calls.records.size(); ++i) {
     const auto& left = calls.records[i];
-    if (reached.contains(i) || !left.stands() || (!left.is_exact() && kind_of_caller(part, left) == v1::QUERY))
+    if (reached.contains(i) || left_out.contains(i) || !left.stands() ||
+        (!left.is_exact() && kind_of_caller(part, left) == v1::QUERY))
       continue;
     if (!left.is_confirmed() && ((left.is_open() && !undecided.contains(i)) || left.is_exact()))
       throw needs_operator(left, "may have been applied, but the step no longer makes it");
@@ -163,7 +181,7 @@ CallsByName CallJournal::conclude(TimePoint now) {
       abandon(call, now);
   close_attempt(calls.records, true, now);
   for (auto& call : std::exchange(calls.records, {})) all[{call.saga_id, call.name}] = call;
-  reached = unsaved = undecided = lost = {};
+  reached = unsaved = undecided = lost = left_out = {};
   return all;
 }
 

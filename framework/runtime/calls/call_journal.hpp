@@ -14,6 +14,14 @@ enum class CallEvent : std::uint8_t { sent, answered, not_answered, not_applied,
 [[nodiscard]] CallStatus status_after(CallStatus status, CallEvent event);
 void apply(CallRecord& call, CallEvent event, std::optional<std::string> answer = {});
 
+/// The runs of a job that were discarded to prevent a lost update. The next one may read other rows, and so leave out
+/// an answered call, which is then listed.
+struct DiscardedRuns {
+  /// Of the calls that they would have made next. Such a call does not take the place of one that is left out.
+  std::set<std::string> next_requests{};
+  bool may_have_reversed = false;  ///< one of them has refused or failed, so a call may have undone an earlier one
+};
+
 /// What a job knows about its outside calls from one attempt to the next.
 struct JobCalls {
   std::string job{};  ///< CallRecord::job; empty if the steps run outside the engine
@@ -27,6 +35,7 @@ struct JobCalls {
   std::string command_hash{};
   std::string command{};
   std::optional<Deadline> timer{};  ///< see CallStart
+  std::optional<DiscardedRuns> discarded{};
 };
 
 /// Call records by saga and name.
@@ -39,10 +48,14 @@ struct CallJournal {
   std::set<std::size_t> unsaved;    ///< whose results commit with the start of the next call
   std::set<std::size_t> undecided;  ///< which are listed for an operator if the steps commit
   std::set<std::size_t> lost;       ///< sent at most once and given up; they commit as unknown, and are listed too
+  std::set<std::size_t> left_out;
+  bool has_refused = false;  ///< a step has returned a failure event
   CallsByName handed_over;
   std::string reused{};  ///< the keys of stored answers that the steps got, and that no retry asks for again
   std::optional<Outages::Wait> outage{};  ///< set if the step has failed because a provider is away
 
+  /// After DiscardedRuns: lists the answered calls that this run has not reached, so that it can go on without them.
+  void leave_out_answers(TimePoint now);
   /// Throws Error(park) if an earlier attempt has made a call that this one has not reached.
   void check_none_is_left(const Part& part) const;
   /// What an operator has to know about the calls of a failed attempt, as the end of its reason.

@@ -98,6 +98,11 @@ CallDecision StepCalls::decide(const std::string& request, ResendWindow resend_w
   auto journal = own_calls();
   CallRequest asked{.request = request, .now = run_.now, .resend_within = resend_within};
   auto decision = decide_call(journal, asked);
+  if (const auto& discarded = run_.journal.calls.discarded;
+      decision.reason == CallDecision::Reason::passed_over && discarded && discarded->next_requests.contains(request)) {
+    run_.journal.leave_out_answers(run_.now);
+    decision = decide_call(journal = own_calls(), asked);
+  }
   for (std::size_t i = 0; decision.replaces_dismissed && i < records_.size(); ++i)
     if (auto& call = records_[i]; is_own(call) && call.is_dismissed() && !run_.journal.reached.contains(i) &&
                                   !std::exchange(call.request, {}).empty())
@@ -320,6 +325,7 @@ bool StepCalls::is_plain_refusal(std::span<const contract::EventType* const> eve
 }
 
 std::vector<std::string> StepCalls::step_emits(std::span<const contract::EventType* const> events) {
+  run_.journal.has_refused |= std::ranges::any_of(events, &contract::EventType::failure);
   if (has_caught_error()) list_after_caught_error(events);
   std::vector<std::string> keys;
   if (!is_plain_refusal(events)) return keys;
@@ -382,7 +388,8 @@ bool StepCalls::is_own(const CallRecord& call) const {
 std::vector<KnownCall> StepCalls::own_calls() const {
   std::vector<KnownCall> calls;
   for (std::size_t i = 0; i < records_.size(); ++i)
-    if (is_own(records_[i])) calls.push_back({&records_[i], run_.journal.reached.contains(i)});
+    if (is_own(records_[i]))
+      calls.push_back({&records_[i], run_.journal.reached.contains(i), run_.journal.left_out.contains(i)});
   return calls;
 }
 

@@ -52,6 +52,7 @@ std::optional<Failure> StepRun::decide() {
     unit_.fold(streams_, std::exchange(histories_, {}));
     job->decide(unit_);
     has_decided = true;
+    unit_.journal().leave_out_answers(environment_.clock.now());
     unit_.journal().check_none_is_left(environment_.part);
     return std::nullopt;
   } catch (...) {
@@ -86,7 +87,12 @@ std::optional<StepSession::Result> StepRun::run() {
   state.early_locks = session.reads().needed();
   const bool was_busy = failure && failure->kind == Failure::Kind::busy;
   state.blocked_statement = was_busy ? session.reads().blocked() : std::nullopt;
-  if (result->rerun == Rerun::call && session.reads().has_wide_lock()) state.narrow_until = job->answers();
+  if (result->had_wide_lock) state.narrow_until = job->answers();
+  if ((result->rerun || was_busy) && !state.early_locks.empty() && job->answers() > 0) {
+    auto& discarded = state.calls.discarded ? *state.calls.discarded : state.calls.discarded.emplace();
+    if (result->next_request) discarded.next_requests.insert(*result->next_request);
+    discarded.may_have_reversed |= unit_.journal().has_refused || (failure && !result->next_request && !was_busy);
+  }
   if (result->rerun || failure) result->own.reset();
   if (result->rerun == Rerun::rows_changed && ++state.changed_reads > environment_.tuning.free_changed_reads) {
     failure = {Failure::Kind::transient,

@@ -37,6 +37,12 @@ void StepSession::restart(Rerun reason) {
   throw Restart();
 }
 
+void StepSession::discard(Rerun reason) {
+  // Code for the older base classes relies on not running in vain after a write.
+  if (!result_.has_called || !environment_.part.steps_obey_rules()) restart(reason);
+  if (!discarded_) discarded_ = reason;
+}
+
 Places::Place StepSession::await(Places& places) {
   const auto asked = environment_.clock.steady();
   auto place = places.take([this] {
@@ -161,9 +167,13 @@ void StepSession::defer_nothing() {
 }
 
 void StepSession::before_outside_call() {
-  result_.has_called = is_slow_ = true;
+  const bool is_first = !std::exchange(result_.has_called, true);
+  is_slow_ = true;
   const bool is_replayed = stored_answers_-- > 0;
-  if (!has_attempt_ || terms_.follows || (reads_.has_wide_lock() && !is_replayed)) restart(Rerun::call);
+  const bool blocks_others = reads_.has_wide_lock() && !is_replayed;
+  result_.had_wide_lock |= blocks_others;
+  if (!has_attempt_ || terms_.follows || (blocks_others && is_first)) restart(Rerun::call);
+  if (blocks_others) discard(Rerun::call);
   catch_up("change_before_call");
   // A second run might get other rows, and then leave this call out.
   if (is_open_ || has_queried_) defer_nothing();
@@ -182,6 +192,10 @@ void StepSession::check_attempt() {
 }
 
 CallRecord StepSession::start_call(const CallStart& start) {
+  if (discarded_) {
+    result_.next_request = start.record.request;
+    restart(*discarded_);
+  }
   CallRecord stored;
   check_attempt();
   guarded([&] { stored = environment_.store.start_call(start); });
@@ -193,6 +207,7 @@ std::optional<StepSession::Result> StepSession::finish() {
   const std::scoped_lock lock(mutex_);
   if (std::exchange(phase_, Phase::over) == Phase::over) return std::nullopt;
   auto result = std::move(result_);
+  if (!result.rerun) result.rerun = discarded_;
   if (!result.rerun && !result.error) reads_.note_decision();
   if (crash_) std::rethrow_exception(crash_);
   if (result.own) {

@@ -32,9 +32,11 @@ class StepSession final : public StepDatabase {
     std::shared_ptr<OwnTransaction> own;
     const char* own_reason = nullptr;  ///< in metrics
     std::optional<Rerun> rerun;
-    std::exception_ptr error;  ///< fails the run even if the step has caught it
+    std::optional<std::string> next_request;  ///< of the call at which the run was ended
+    std::exception_ptr error;                 ///< fails the run even if the step has caught it
     LogLines log;
     bool has_called = false;
+    bool had_wide_lock = false;  ///< at a call; see ReadGuard::has_wide_lock()
     bool has_failed = false;
     std::chrono::nanoseconds database_time{};
   };
@@ -69,6 +71,8 @@ class StepSession final : public StepDatabase {
   /// Ends a run that has to start again. It is no std::exception, so it passes a step's own handlers.
   struct Restart {};
   [[noreturn]] void restart(Rerun reason);
+  /// The same for ReadGuard. A run that has called goes on to its next call or its end first: see DiscardedRuns.
+  void discard(Rerun reason);
   [[nodiscard]] Places::Place await(Places& places);
   /// Runs a database operation, for which abandon() waits.
   void guarded(const std::function<void()>& operation);
@@ -97,6 +101,7 @@ class StepSession final : public StepDatabase {
   std::chrono::milliseconds lock_timeout_;
   BatchResources resources_;
   ReadGuard reads_;
+  std::optional<Rerun> discarded_;
   bool has_deferred_sql_ = false;
   bool has_queried_ = false;  ///< on a borrowed connection
   bool has_slow_query_ = false;

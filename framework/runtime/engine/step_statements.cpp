@@ -45,7 +45,7 @@ std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const
                                !environment_.part.steps_obey_rules() ||
                                environment_.rejected_statements.contains(one.text);
   std::optional<Rerun> rerun;
-  in_own_transaction(reason, with_resources, [&](Transaction& transaction) {
+  const auto run = [&](Transaction& transaction) {
     const auto send = [&](bool recovers) {
       std::vector<SqlRow> sent;
       timed(one.text, [&] {
@@ -55,7 +55,7 @@ std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const
       return sent;
     };
     try {
-      auto rows = reads_.run(transaction, one, checks, send);
+      auto rows = reads_.run(transaction, one, discarded_ ? std::span<const ReadGuard::Check>() : checks, send);
       if (rows)
         one.rows = std::move(*rows);
       else
@@ -65,7 +65,13 @@ std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const
       if (needs_savepoint) throw;
       rerun = Rerun::wrong_prediction;
     }
-  });
+  };
+  in_own_transaction(reason, with_resources, run);
+  if (rerun == Rerun::rows_changed) {
+    discard(Rerun::rows_changed);
+    rerun.reset();
+    in_own_transaction(reason, with_resources, run);
+  }
   if (rerun) restart(*rerun);
   reads_.note_control(control, undoes);
   return std::move(one.rows);
