@@ -64,8 +64,9 @@ void ReadGuard::take_turn(Transaction& transaction, const Statement& query, cons
     transaction.row_locks().take_turn(table);
   }
   if (is_narrow) {
-    auto name = sha256(table + query.text);
-    for (const auto& parameter : query.parameters) name = sha256(name + parameter);
+    auto name = locks_itself ? table : sha256(table + query.text);
+    for (const auto& part : locks_itself ? condition_of(query.text, query.parameters) : query.parameters)
+      name = sha256(name + part);
     transaction.row_locks().take_turn(name);
   }
   has_turn_ = true;

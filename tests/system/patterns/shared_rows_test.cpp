@@ -158,7 +158,8 @@ TEST_F(SharedRows, RunThatHasWrittenLocksAMissingRowBeforeItsCall) {
   create(wallet_schema);
   sell([](Step& step, int sale) {
     step.query("INSERT INTO sales VALUES ($1) RETURNING id", sale);
-    const auto rows = step.query<int>("SELECT cents FROM wallets WHERE account = $1 FOR UPDATE", 10 + sale / 8);
+    const auto rows =
+        step.query<int>("SELECT cents + 0 * $2 FROM wallets WHERE account = $1 FOR UPDATE", 10 + sale / 8, sale);
     step.call("charge", [](const auto&) {});
     return step.query(wallet_writes[0], 10 + sale / 8, rows.empty() ? 1 : std::get<0>(rows[0]) + 1).empty();
   });
