@@ -15,7 +15,7 @@ try_contract_commands() {
   calmly '0 errors, 0 warnings' quadrille check contracts
   calmly '0 errors, 0 warnings' quadrille check contracts --server "$(url_of deployer)"
   calmly '0 errors' quadrille check "$QUADRILLE_NATS_URL"
-  calmly Abandon quadrille graph "$QUADRILLE_NATS_URL"
+  calmly Abandon quadrille graph "$QUADRILLE_NATS_URL" --view saga
   calmly OrderExpired quadrille expand contracts
   calmly 'nothing to deploy' quadrille diff contracts contracts
   calmly 'nothing to deploy' quadrille can-deploy contracts --deployed "$QUADRILLE_NATS_URL"
