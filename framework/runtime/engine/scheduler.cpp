@@ -148,7 +148,12 @@ void Scheduler::settle(std::span<const JobPtr> jobs) {
       // An interrupted job goes before the jobs that wait for it.
       const auto awaited = std::ranges::find_if(
           entries, [&](const Entry& other) { return other.job->about.id == head.job->state.blocked_by; });
-      if (awaited != entries.end()) entries.splice(entries.begin(), entries, awaited);
+      if (awaited != entries.end()) {
+        // Its attempt has the key, so that of a job which it passes was never committed.
+        for (auto passed = entries.begin(); passed != awaited; ++passed)
+          if (!passed->taken) release_keys(*passed);
+        entries.splice(entries.begin(), entries, awaited);
+      }
     }
     // A result keeps its keys unless it waits for a job that may need them.
     bool waits = false;

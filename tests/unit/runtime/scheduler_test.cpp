@@ -91,6 +91,22 @@ TEST(Scheduler, KeepsOrderExclusionAndLimitsUnderRandomSchedules) {
   }
 }
 
+TEST(Scheduler, AwaitedJobPassesAnAttemptThatWasRolledBack) {
+  StepProfiles profiles({{"Slow", {.concurrency = 2}}}, {.trial_runs = 0});
+  Scheduler scheduler(profiles);
+  const std::vector jobs{job_of(0, "order", ""), job_of(1, "order", "Slow"), job_of(2, "order", "Slow")};
+  for (const auto& job : jobs) scheduler.add(job);
+  const auto batch = scheduler.take({100}, {});
+  ASSERT_EQ(batch.size(), 2U);
+  // The commit of job 1's attempt has failed, and then another instance has begun job 2.
+  jobs[1]->state.has_attempt = true;
+  jobs[0]->state.is_blocked = true;
+  jobs[0]->state.blocked_by = "2";
+  for (const auto& job : batch) job->enter(Stage::queued);
+  scheduler.settle(batch);
+  EXPECT_EQ(scheduler.take({100}, {}), std::vector{jobs[2]});
+}
+
 TEST(Scheduler, EventsWithoutAStepWaitBrieflyForAnotherJobOrAFullBatch) {
   StepProfiles profiles({}, {.trial_runs = 0});
   const auto with_jobs = [&](int count) {
