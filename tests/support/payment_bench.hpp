@@ -11,7 +11,7 @@
 #include "quadrille/error.hpp"
 #include "runtime/outbox/polling_source.hpp"
 #include "runtime/service/service.hpp"
-#include "shop/payment/v1/payment.quadrille.hpp"
+#include "shop/payment/v1/payment.steps.hpp"
 #include "support/eventually.hpp"
 
 #include <gtest/gtest.h>
@@ -27,12 +27,12 @@
 namespace quadrille {
 
 /// A participant with the contract of payment whose steps do what a test says.
-class ScriptedPayment final : public ::shop::payment::v1::PaymentSteps<::shop::payment::Payment> {
+class ScriptedPayment final : public ::shop::payment::v1::steps::PaymentWith<::shop::payment::Payment> {
  public:
   using State = ::shop::payment::Payment;
 
-  ::shop::payment::v1::AuthorizeOutcome authorize(const ::shop::order::v1::OrderPlaced& placed, const State& state,
-                                                  Step& step) override {
+  ::shop::payment::v1::AuthorizeOutcome authorize(const ::shop::order::v1::OrderPlaced& placed, Step& step,
+                                                  const State& state) override {
     ++calls;
     if (before) before(placed.order_id());
     if (state.stage != ::shop::payment::Stage::none) return step.already_recorded();
@@ -42,7 +42,7 @@ class ScriptedPayment final : public ::shop::payment::v1::PaymentSteps<::shop::p
     outcome.mutable_authorized()->set_item(std::string(item_bytes, 'x'));
     return outcome;
   }
-  ::shop::payment::v1::LapseOutcome lapse(const v1::Timer&, const State&, Step&) override {
+  ::shop::payment::v1::LapseOutcome lapse(const v1::Timer&, Step&) override {
     ++lapses;
     if (before) before("lapse");
     ::shop::payment::v1::LapseOutcome outcome;
@@ -52,8 +52,8 @@ class ScriptedPayment final : public ::shop::payment::v1::PaymentSteps<::shop::p
       outcome.mutable_settled();
     return outcome;
   }
-  ::shop::payment::v1::VoidOutcome void_(const ::shop::inventory::v1::StockRefused& refused, const State& state,
-                                         Step& step) override {
+  ::shop::payment::v1::VoidOutcome void_(const ::shop::inventory::v1::StockRefused& refused, Step& step,
+                                         const State& state) override {
     ++calls;
     if (before) before(refused.order_id());
     if (state.stage == ::shop::payment::Stage::voided) return step.already_recorded();
@@ -61,8 +61,8 @@ class ScriptedPayment final : public ::shop::payment::v1::PaymentSteps<::shop::p
     outcome.mutable_voided();
     return outcome;
   }
-  ::shop::payment::v1::CaptureOutcome capture(const ::shop::inventory::v1::StockReserved&, const State& state,
-                                              Step& step) override {
+  ::shop::payment::v1::CaptureOutcome capture(const ::shop::inventory::v1::StockReserved&, Step& step,
+                                              const State& state) override {
     if (state.stage != ::shop::payment::Stage::authorized) throw NotYet("nothing is authorized");
     if (state.stage == ::shop::payment::Stage::captured) return step.already_recorded();
     ::shop::payment::v1::CaptureOutcome outcome;

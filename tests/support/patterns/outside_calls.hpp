@@ -21,18 +21,18 @@ class OutsideCalls : public ::testing::Test {
     std::function<void(Step&, std::int64_t)> on_give = [](Step&, std::int64_t) {};
     std::function<void(Step&)> after_confirm = [](Step&) {};
     std::uint32_t seats = 0;  ///< in the trigger of the latest Pay
-    fair::ConfirmOutcome confirm(const fair::ConfirmVisit& command, const fair::Visit& visit, Step& step) override {
+    fair::ConfirmOutcome confirm(const fair::ConfirmVisit& command, Step& step) override {
       before_confirm();
-      auto outcome = Fair::confirm(command, visit, step);
+      auto outcome = Fair::confirm(command, step);
       after_confirm(step);
       return outcome;
     }
-    fair::NoOutcome give(const fair::Donate& command, const fair::Visit& visit, Step& step) override {
+    void give(const fair::Donate& command, Step& step) override {
       on_give(step, command.cents());
-      return Fair::give(command, visit, step);
+      Fair::give(command, step);
     }
-    fair::PayOutcome pay(const fair::PayCause& cause, const fair::Visit& visit, Step& step) override {
-      if (!instead_of_pay) return Fair::pay(cause, visit, step);
+    fair::PayOutcome pay(const fair::PayCause& cause, Step& step) override {
+      if (!instead_of_pay) return Fair::pay(cause, step);
       seats = cause.ordered().seats();
       instead_of_pay(step);
       return make<fair::PayOutcome>("paid {}");

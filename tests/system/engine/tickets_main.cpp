@@ -1,8 +1,8 @@
 // Two participants whose steps follow the ticket's name: `7 Charge:write Charge:call Charge:wait` makes step Charge
 // write to the database, call the provider, and wait until the test releases it.
 #include "quadrille/quadrille.hpp"
-#include "tickets/desk.quadrille.hpp"
-#include "tickets/till.quadrille.hpp"
+#include "tickets/desk.steps.hpp"
+#include "tickets/till.steps.hpp"
 
 #include <cstdlib>
 #include <filesystem>
@@ -86,24 +86,22 @@ Event perform(const std::string& name, Step& step) {
   return {};
 }
 
-struct Desk final : DeskSteps<NoState> {
-  Ordered order(const DeskRequest&, const NoState&, Step& step) override { return perform<Ordered>("Order", step); }
-  SplitOutcome split(const SplitRequest& request, const NoState&, Step&) override {
+struct Desk final : steps::DeskWith<NoState> {
+  Ordered order(const DeskRequest&, Step& step) override { return perform<Ordered>("Order", step); }
+  SplitOutcome split(const SplitRequest& request, Step&) override {
     SplitOutcome outcome;
     for (const auto& seat : request.seats()) outcome.add_seats()->set_seat(seat);
     return outcome;
   }
-  Withdrawn withdraw(const DeskRequest&, const NoState&, Step&) override { return {}; }
+  Withdrawn withdraw(const DeskRequest&, Step&) override { return {}; }
 };
 
-struct Till final : TillSteps<NoState> {
-  Opened open(const TillRequest&, const NoState&, Step&) override { return {}; }
-  Charged charge(const Ordered&, const NoState&, Step& step) override { return perform<Charged>("Charge", step); }
-  Refunded refund(const Withdrawn&, const NoState&, Step& step) override { return perform<Refunded>("Refund", step); }
-  Seated seat(const SeatWanted&, const NoState&, Step& step) override { return perform<Seated>("Seat", step); }
-  Expired expire(const quadrille::v1::Timer&, const NoState&, Step& step) override {
-    return perform<Expired>("Expire", step);
-  }
+struct Till final : steps::TillWith<NoState> {
+  Opened open(const TillRequest&, Step&) override { return {}; }
+  Charged charge(const Ordered&, Step& step) override { return perform<Charged>("Charge", step); }
+  Refunded refund(const Withdrawn&, Step& step) override { return perform<Refunded>("Refund", step); }
+  Seated seat(const SeatWanted&, Step& step) override { return perform<Seated>("Seat", step); }
+  Expired expire(const quadrille::v1::Timer&, Step& step) override { return perform<Expired>("Expire", step); }
   void upcasters(quadrille::Upcasters& all) const override {
     if (const char* folder = std::getenv("TICKETS_FOLDER");
         folder != nullptr && std::filesystem::exists(std::filesystem::path(folder) / "renamed"))

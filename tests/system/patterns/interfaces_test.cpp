@@ -109,7 +109,7 @@ TEST_F(Interfaces, LibrarySubmitsInsideTheCallersTransaction) {
 
 TEST_F(Interfaces, SubmitInsideTheCallersTransactionExportsSpans) {
   struct Failing : credit::Orders {
-    credit::Opened open(const credit::OpenOrder& order, const Stateless&, Step&) override {
+    credit::Opened open(const credit::OpenOrder& order, Step&) override {
       if (order.order_id() == "broken") throw std::runtime_error("a private reason");
       return {};
     }
@@ -132,7 +132,7 @@ TEST_F(Interfaces, SubmitInsideTheCallersTransactionExportsSpans) {
 
 TEST_F(Interfaces, TypedSqlWorksInBothKindsOfTransaction) {
   struct Querying : credit::Orders {
-    credit::Opened open(const credit::OpenOrder& order, const Stateless&, Step& step) override {
+    credit::Opened open(const credit::OpenOrder& order, Step& step) override {
       using Bytes = std::vector<std::byte>;
       const Bytes bytes{std::byte{0}, std::byte{255}};
       const auto rows = step.query<std::int64_t, std::optional<std::string>>("SELECT $1::bigint * 2, $2::text",
@@ -167,12 +167,12 @@ TEST_F(Interfaces, TypedSqlWorksInBothKindsOfTransaction) {
 TEST_F(Interfaces, CallsForOneAggregateNeverOverlap) {
   struct Calling : credit::Customers {
     std::atomic<int> running = 0;
-    credit::TakeOutcome take(const credit::Opened& order, const credit::Customer& customer, Step& step) override {
+    credit::TakeOutcome take(const credit::Opened& order, Step& step, const credit::Customer& customer) override {
       static_cast<void>(step.idempotency_key());
       EXPECT_EQ(++running, 1);
       std::this_thread::sleep_for(30ms);
       --running;
-      return Customers::take(order, customer, step);
+      return Customers::take(order, step, customer);
     }
   } customers;
   prepare({"orders", "customers"});
@@ -185,7 +185,7 @@ TEST_F(Interfaces, CallsForOneAggregateNeverOverlap) {
 
 TEST_F(Interfaces, AHoldThatOutlivesItsSagaExpiresEarly) {
   struct Forgetful : seats::Hall {
-    seats::Sold sell(const seats::Paid&, const Stateless&, Step&) override { return {}; }
+    seats::Sold sell(const seats::Paid&, Step&) override { return {}; }
   } hall;
   prepare({"hall", "checkout"});
   start({"checkout"});

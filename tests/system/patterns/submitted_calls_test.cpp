@@ -11,7 +11,7 @@ class SubmittedCalls : public RealCalls {
  protected:
   struct Service : fair::Fair {
     std::atomic<bool> busy = true;
-    fair::Ordered order(const fair::OrderTickets&, const fair::Visit&, Step& step) override {
+    fair::Ordered order(const fair::OrderTickets&, Step& step) override {
       ask(step, "charge", "own charge", 100);
       if (busy)
         static_cast<void>(
@@ -87,7 +87,7 @@ class ResubmittedCalls : public RealCalls {
  protected:
   struct Service : fair::Fair {
     std::atomic<bool> checks = true;
-    fair::Ordered order(const fair::OrderTickets&, const fair::Visit&, Step& step) override {
+    fair::Ordered order(const fair::OrderTickets&, Step& step) override {
       if (checks) ask(step, "send", "own check");
       if (std::get<0>(step.query<std::int64_t>("SELECT count(*) FROM public.sold").at(0)) > 0) return {};
       try {

@@ -1,7 +1,7 @@
 // Two participants that spread an email address as far as they can. A step fails while POST_FOLDER has a file that is
 // named after the step and the order, such as `Pack 7`. Rate and Pack wait while there is a file `slow`.
-#include "post/depot.quadrille.hpp"
-#include "post/front.quadrille.hpp"
+#include "post/depot.steps.hpp"
+#include "post/front.steps.hpp"
 #include "quadrille/from.hpp"
 #include "quadrille/quadrille.hpp"
 
@@ -36,16 +36,14 @@ void call_provider(const std::string& name, const std::string& email, Step& step
   }));
 }
 
-struct Front final : FrontSteps<Addressee> {
-  Ordered order(const PlaceOrder& command, const Addressee& /*state*/, Step& step) override {
+struct Front final : steps::FrontWith<Addressee> {
+  Ordered order(const PlaceOrder& command, Step& step) override {
     call_provider("Order", command.email(), step);
     if (command.note() == "decline") throw quadrille::Error(quadrille::Disposition::park, "declined");
     return quadrille::from<Ordered>(command);
   }
-  Closed close(const Packed& packed, const Addressee& /*state*/, Step& /*step*/) override {
-    return quadrille::from<Closed>(packed);
-  }
-  Rated rate(const RateOrder& /*command*/, const Addressee& state, Step& /*step*/) override {
+  Closed close(const Packed& packed, Step& /*step*/) override { return quadrille::from<Closed>(packed); }
+  Rated rate(const RateOrder& /*command*/, Step& /*step*/, const Addressee& state) override {
     wait_while_slow();
     Rated rated;
     rated.set_email(state.email);
@@ -53,17 +51,17 @@ struct Front final : FrontSteps<Addressee> {
   }
 };
 
-struct Depot final : DepotSteps<Addressee> {
-  Packed pack(const Ordered& ordered, const Addressee& /*state*/, Step& step) override {
+struct Depot final : steps::DepotWith<Addressee> {
+  Packed pack(const Ordered& ordered, Step& step) override {
     wait_while_slow();
     call_provider("Pack", ordered.email(), step);
     return quadrille::from<Packed>(ordered);
   }
-  Thanked thank(const Closed& closed, const Addressee& /*state*/, Step& step) override {
+  Thanked thank(const Closed& closed, Step& step) override {
     call_provider("Thank", closed.email(), step);
     return {};
   }
-  Surveyed survey(const OrderedAndRated& /*both*/, const Addressee& /*state*/, Step& /*step*/) override { return {}; }
+  Surveyed survey(const OrderedAndRated& /*both*/, Step& /*step*/) override { return {}; }
 };
 
 }  // namespace

@@ -42,7 +42,7 @@ TEST(CallExplorer, FindsThePlainRecipeCorrectUnderEveryFault) {
 
 TEST(CallExplorer, FindsARefundThatAssumesTheFirstRound) {
   struct Guessing : fair::Fair {
-    fair::Refunded refund(const fair::Released&, const fair::Visit&, Step& step) override {
+    fair::Refunded refund(const fair::Released&, Step& step) override {
       static_cast<void>(step.outside(
           "refund", [&](const auto& key) { return provider("reverse", key, step.saga_id() + ":Pay:do", 0); }));
       return {};
@@ -60,7 +60,7 @@ TEST(CallExplorer, FindsARefundThatAssumesTheFirstRound) {
 
 TEST(CallExplorer, SaysWhyASagaIsStuckAndRefusesAStoryWithoutCalls) {
   struct Misspelt : fair::Fair {
-    fair::Refunded refund(const fair::Released&, const fair::Visit&, Step& step) override {
+    fair::Refunded refund(const fair::Released&, Step& step) override {
       reverse_calls(step, "pay");
       return {};
     }
@@ -192,7 +192,7 @@ TEST_F(OutsideCalls, APollIsAskedAgainAtAnyAgeUnlikeTheChargeBeforeIt) {
 
 TEST(KeyOfCall, StopsACompensationThatMayHaveDerivedSeveralKeysFromIt) {
   struct InParts : fair::Fair {
-    fair::Refunded refund(const fair::Released&, const fair::Visit&, Step& step) override {
+    fair::Refunded refund(const fair::Released&, Step& step) override {
       const auto charge = key_of_call(step, "Pay");
       for (const std::string part : {"/fee", "/deposit"})
         step.outside("cancel " + part, [&](const auto& key) { provider("reverse", key, charge + part, 0); });
@@ -210,13 +210,12 @@ TEST(RestartOutsideABatch, PassesTheHandlersOfItsStep) {
   struct Service : fair::Fair {
     int caught = 0;
     int calls = 0;
-    fair::NoOutcome give(const fair::Donate&, const fair::Visit&, Step& step) override {
+    void give(const fair::Donate&, Step& step) override {
       try {
         step.call("thanks", [&](const std::string&) { ++calls; });
       } catch (const std::exception&) {
         ++caught;
       }
-      return nothing();
     }
   } service;
   quadrille::testing::Role role(service);

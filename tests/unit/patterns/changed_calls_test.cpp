@@ -56,15 +56,15 @@ class CallsAndState : public ::testing::Test {
     bool declines = false;
     bool gives_up = false;
     bool is_closed = false;
-    fair::NoOutcome give(const fair::Donate&, const fair::Visit& visit, Step& step) override {
-      if (is_closed) return step.already_recorded();
+    using Fair::give;
+    void give(const fair::Donate&, Step& step, const fair::Visit& visit) override {
+      if (is_closed) return;
       if (declines) throw Error(Disposition::park, "the account is closed");
       if (signs_up_at == visit.seats) ask(step, "send", "sign-up");
       const std::int64_t cents = 100 + per_seat * visit.seats;
       const bool paid = ask(step, "charge", "gift of " + std::to_string(cents), cents);
       if (gives_up) throw NotYet("the capture is pending");
       if (paid) static_cast<void>(step.add("donations", cents));
-      return nothing();
     }
   };
   void SetUp() override {

@@ -157,7 +157,7 @@ TEST(RolledBackBatch, ItsTimerDoesNotOvertakeAPivotThatHasCalledMeanwhile) {
   using quadrille::testing::World;
   struct Service : fair::Fair {
     int expiries = 0;
-    fair::Expired expire(const v1::Timer&, const fair::Visit&, Step&) override {
+    fair::Expired expire(const v1::Timer&, Step&) override {
       ++expiries;
       return {};
     }
@@ -263,9 +263,7 @@ TEST(ClaimInABatch, DoesNotEndTheCallOfItsMessage) {
 TEST(MessageForAnotherVersion, BecomesStuckAlsoAtItsLimitOfAttempts) {
   using quadrille::testing::World;
   struct Service : fair::Fair {
-    fair::PayOutcome pay(const fair::PayCause&, const fair::Visit&, Step&) override {
-      throw NeedsOtherVersion("an unknown event");
-    }
+    fair::PayOutcome pay(const fair::PayCause&, Step&) override { throw NeedsOtherVersion("an unknown event"); }
   } service;
   FakeProvider provider;
   service.provider = fair::provider_of(provider);

@@ -90,7 +90,7 @@ TEST_F(ContinuingCommand, IsRefusedAfterTheTimeout) {
 
 TEST_F(ContinuingCommand, NeedsAUniqueCorrelationValue) {
   struct OneReference : seats::Checkout {
-    seats::PageOpened open(const seats::Held&, const Stateless&, Step&) override {
+    seats::PageOpened open(const seats::Held&, Step&) override {
       return make<seats::PageOpened>("payment_ref: 'ref-1'");
     }
   };
@@ -120,9 +120,9 @@ TEST(CommandInALoop, IsLateIfTheSagaEndedBeforeItsWait) {
 TEST(FanOut, GathersAnyNumberOfItemsWithAKeyEach) {
   static std::set<std::string> keys;
   struct Calling : basket::Stock {
-    basket::ReserveOutcome reserve(const basket::Requested& item, const Stateless& state, Step& step) override {
+    basket::ReserveOutcome reserve(const basket::Requested& item, Step& step) override {
       keys.insert(step.idempotency_key());
-      return Stock::reserve(item, state, step);
+      return Stock::reserve(item, step);
     }
   };
   for (const int count : {0, 1, 12}) {
@@ -184,7 +184,7 @@ TEST(Loops, EachRoundHasItsOwnIdempotencyKey) {
 
 TEST(Loops, AStepThatIgnoresItsBoundIsParked) {
   struct Endless : dunning::Invoices {
-    dunning::PauseOutcome pause(const dunning::Declined&, const Stateless&, Step&) override {
+    dunning::PauseOutcome pause(const dunning::Declined&, Step&) override {
       return make<dunning::PauseOutcome>("paused {}");
     }
   };
@@ -214,9 +214,7 @@ TEST(TimerChanges, TheEndCancelsATimeoutButNotAnObserver) {
 
 TEST(TimerChanges, ASagaIsNoLongerStuckWhenItsFailingTimerIsCancelled) {
   struct Failing : loan::Loans {
-    loan::Lost write_off(const v1::Timer&, const Stateless&, Step&) override {
-      throw Error(Disposition::retry, "the ledger is down");
-    }
+    loan::Lost write_off(const v1::Timer&, Step&) override { throw Error(Disposition::retry, "the ledger is down"); }
   };
   Choreography system;
   const auto saga = system.add<Failing>().when(make<loan::LendBook>());

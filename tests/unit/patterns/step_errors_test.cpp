@@ -16,12 +16,12 @@ using ::testing::ElementsAre;
 
 TEST(StepErrors, HidePersonalDataOfTheEarlierEventsOfAJoin) {
   struct Picking : basket::Stock {
-    basket::ReserveOutcome reserve(const basket::Requested& item, const Stateless&, Step&) override {
+    basket::ReserveOutcome reserve(const basket::Requested& item, Step&) override {
       return make<basket::ReserveOutcome>("reserved { picker: 'Kim " + item.sku() + "' }");
     }
   };
   struct Failing : basket::Baskets {
-    basket::DecideOutcome decide(const basket::Results& results, const Stateless&, Step&) override {
+    basket::DecideOutcome decide(const basket::Results& results, Step&) override {
       throw Error(Disposition::park, results.reserved(0).picker() + " and " + results.reserved(1).picker());
     }
   };
@@ -36,10 +36,8 @@ TEST(StepErrors, HidePersonalDataOfTheAggregate) {
     Failing() {
       provider = [](const auto&...) { return true; };
     }
-    fair::Ordered order(const fair::OrderTickets&, const fair::Visit&, Step&) override {
-      return make<fair::Ordered>("visitor: 'Kim Lee'");
-    }
-    fair::DivideOutcome divide(const fair::Paid&, const fair::Visit&, Step&) override {
+    fair::Ordered order(const fair::OrderTickets&, Step&) override { return make<fair::Ordered>("visitor: 'Kim Lee'"); }
+    fair::DivideOutcome divide(const fair::Paid&, Step&, const fair::Visit&) override {
       throw Error(Disposition::park, "no seat for Kim Lee");
     }
   };
@@ -51,11 +49,11 @@ TEST(StepErrors, HidePersonalDataOfTheAggregate) {
 template <class Unit>
 void expect_that_the_largest_delay_means_never() {
   struct Endless : loan::Loans {
-    loan::Lent lend(const loan::LendBook&, const Stateless&, Step& step) override {
+    loan::Lent lend(const loan::LendBook&, Step& step) override {
       step.deadline("Remind", Unit::max());
       return {};
     }
-    loan::Renewed renew(const loan::RenewLoan&, const Stateless&, Step& step) override {
+    loan::Renewed renew(const loan::RenewLoan&, Step& step) override {
       step.move_timer("WriteOff", Unit::max());
       return {};
     }

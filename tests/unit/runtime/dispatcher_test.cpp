@@ -200,14 +200,17 @@ TEST_F(Delivering, AStepThatNeverSucceedsIsParkedAndItsKeyWaitsWhileTheLaneGoesO
 
 TEST_F(Delivering, ACompensationNeverGivesUp) {
   std::atomic<bool> mended{false};
+  start();
+  publish(placed("a"));
+  ASSERT_TRUE(reaches([&] { return recorded("a") == Names{"PaymentAuthorized"}; }));
+  payment_.calls = 0;
   payment_.before = [&](const std::string&) {
     if (!mended) throw Error(Disposition::park, "hopeless, it says");
   };
-  start();
   publish(refused("a"));
   ASSERT_TRUE(reaches([&] { return payment_.calls >= 5; })) << "more often than max_attempts";
   mended = true;
-  ASSERT_TRUE(reaches([&] { return recorded("a") == Names{"PaymentVoided"}; }));
+  ASSERT_TRUE(reaches([&] { return recorded("a") == Names{"PaymentAuthorized", "PaymentVoided"}; }));
 }
 
 TEST_F(Delivering, AnEventThatItsOwnAggregateCannotTakeInKeepsNoOtherBack) {

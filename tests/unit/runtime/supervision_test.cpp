@@ -111,10 +111,13 @@ TEST_F(Supervision, IsToldOnceThoughACommitFailsOrIsInDoubt) {
 }
 
 TEST_F(Supervision, HearsOfACompensationPastItsPatienceThatIsTriedOn) {
+  start();
+  publish(placed("a"));
+  ASSERT_TRUE(reaches([&] { return recorded("a") == Names{"PaymentAuthorized"}; }));
+  payment_.calls = 0;
   payment_.before = [this](const std::string&) {
     if (!mended_) throw std::runtime_error("away");
   };
-  start();
   publish(refused("a"));
   ASSERT_TRUE(reaches([&] { return payment_.calls > 5; }));
   EXPECT_EQ(names_said(), Names{stuck}) << "once";
@@ -122,7 +125,7 @@ TEST_F(Supervision, HearsOfACompensationPastItsPatienceThatIsTriedOn) {
   EXPECT_EQ(parsed<v1::StepStuck>(said().front()).attempts(), 3U);
   ASSERT_EQ(parked().size(), 1U);
   mended_ = true;
-  ASSERT_TRUE(reaches([&] { return recorded("a") == Names{"PaymentVoided"}; }));
+  ASSERT_TRUE(reaches([&] { return recorded("a") == Names{"PaymentAuthorized", "PaymentVoided"}; }));
   ASSERT_TRUE(reaches([&] { return names_said() == Names{stuck, resumed}; }));
   EXPECT_EQ(parsed<v1::StepResumed>(said().back()).how(), v1::StepResumed::HANDLED);
   EXPECT_EQ(said().back().version, 2U);

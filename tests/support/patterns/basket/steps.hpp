@@ -1,23 +1,20 @@
 #pragma once
 
-#include "basket/baskets.quadrille.hpp"
-#include "basket/stock.quadrille.hpp"
-#include "support/patterns/stateless.hpp"
+#include "basket/baskets.steps.hpp"
+#include "basket/stock.steps.hpp"
 
 namespace basket {
 
-using patterns::Stateless;
-using quadrille::Step;
 using quadrille::v1::Timer;
 
-struct Baskets : BasketSteps<Stateless> {
-  PlaceOutcome place(const PlaceBasket& basket, const Stateless&, Step&) override {
+struct Baskets : steps::Basket {
+  PlaceOutcome place(const PlaceBasket& basket, Step&) override {
     PlaceOutcome outcome;
     outcome.mutable_placed();
     for (const auto& sku : basket.skus()) outcome.add_items()->set_sku(sku);
     return outcome;
   }
-  DecideOutcome decide(const Results& results, const Stateless&, Step&) override {
+  DecideOutcome decide(const Results& results, Step&) override {
     DecideOutcome outcome;
     auto* skus = results.missed().empty() ? outcome.mutable_accepted()->mutable_skus()
                                           : outcome.mutable_rejected()->mutable_skus();
@@ -26,8 +23,8 @@ struct Baskets : BasketSteps<Stateless> {
   }
 };
 
-struct Stock : StockSteps<Stateless> {
-  ReserveOutcome reserve(const Requested& item, const Stateless&, Step& step) override {
+struct Stock : steps::Stock {
+  ReserveOutcome reserve(const Requested& item, Step& step) override {
     ReserveOutcome outcome;
     if (step.hold("box", 1) && step.hold(item.sku(), 1))
       outcome.mutable_reserved()->set_sku(item.sku());
@@ -35,13 +32,13 @@ struct Stock : StockSteps<Stateless> {
       outcome.mutable_missed()->set_sku(item.sku());  // a failure: the box is released
     return outcome;
   }
-  WatchOutcome watch(const Timer&, const Stateless&, Step& step) override { return step.already_recorded(); }
-  Shipped ship(const Accepted& basket, const Stateless&, Step& step) override {
+  void watch(const Timer&, Step&) override {}
+  Shipped ship(const Accepted& basket, Step& step) override {
     step.settle("box");
     for (const auto& sku : basket.skus()) step.settle(sku);
     return {};
   }
-  Released release(const Rejected& basket, const Stateless&, Step& step) override {
+  Released release(const Rejected& basket, Step& step) override {
     if (!basket.skus().empty()) step.release("box");
     for (const auto& sku : basket.skus()) step.release(sku);
     return {};

@@ -1,24 +1,20 @@
 #pragma once
 
-#include "credit/customers.quadrille.hpp"
-#include "credit/orders.quadrille.hpp"
-#include "support/patterns/stateless.hpp"
+#include "credit/customers.steps.hpp"
+#include "credit/orders.steps.hpp"
 
 namespace credit {
 
-using patterns::Stateless;
-using quadrille::Step;
-
-struct Orders : OrderSteps<Stateless> {
-  Opened open(const OpenOrder& order, const Stateless&, Step&) override {
+struct Orders : steps::Order {
+  Opened open(const OpenOrder& order, Step&) override {
     if (order.cents() <= 0) throw quadrille::Error(quadrille::Disposition::park, "cents must be positive");
     Opened opened;
     opened.set_customer_id(order.customer_id());
     opened.set_cents(order.cents());
     return opened;
   }
-  Approved approve(const Taken&, const Stateless&, Step&) override { return {}; }
-  Refused refuse(const Denied&, const Stateless&, Step&) override { return {}; }
+  Approved approve(const Taken&, Step&) override { return {}; }
+  Refused refuse(const Denied&, Step&) override { return {}; }
 };
 
 struct Customer {
@@ -28,13 +24,13 @@ struct Customer {
   void apply(const Denied&) {}
 };
 
-struct Customers : CustomerSteps<Customer> {
-  Enrolled enrol(const EnrolCustomer& customer, const Customer&, Step&) override {
+struct Customers : steps::CustomerWith<Customer> {
+  Enrolled enrol(const EnrolCustomer& customer, Step&) override {
     Enrolled enrolled;
     enrolled.set_limit(customer.limit());
     return enrolled;
   }
-  TakeOutcome take(const Opened& order, const Customer& customer, Step&) override {
+  TakeOutcome take(const Opened& order, Step&, const Customer& customer) override {
     TakeOutcome outcome;
     if (customer.credit < order.cents()) {
       outcome.mutable_denied()->set_order_id(order.order_id());

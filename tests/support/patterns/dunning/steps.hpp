@@ -1,19 +1,16 @@
 #pragma once
 
-#include "dunning/invoices.quadrille.hpp"
-#include "support/patterns/stateless.hpp"
+#include "dunning/invoices.steps.hpp"
 
 namespace dunning {
 
-using patterns::Stateless;
-using quadrille::Step;
 using quadrille::v1::Timer;
 
-struct Invoices : InvoiceSteps<Stateless> {
+struct Invoices : steps::Invoice {
   std::function<bool(const std::string& idempotency_key)> provider = [](const std::string&) { return false; };
 
-  Issued issue(const IssueInvoice&, const Stateless&, Step&) override { return {}; }
-  ChargeOutcome charge(const Due&, const Stateless&, Step& step) override {
+  Issued issue(const IssueInvoice&, Step&) override { return {}; }
+  ChargeOutcome charge(const Due&, Step& step) override {
     ChargeOutcome outcome;
     if (step.outside("charge", provider))
       outcome.mutable_paid();
@@ -21,7 +18,7 @@ struct Invoices : InvoiceSteps<Stateless> {
       outcome.mutable_declined();
     return outcome;
   }
-  PauseOutcome pause(const Declined&, const Stateless&, Step& step) override {
+  PauseOutcome pause(const Declined&, Step& step) override {
     PauseOutcome outcome;
     if (step.round().last)
       outcome.mutable_abandoned();
@@ -29,7 +26,7 @@ struct Invoices : InvoiceSteps<Stateless> {
       outcome.mutable_paused();
     return outcome;
   }
-  Resumed resume(const Timer&, const Stateless&, Step&) override { return {}; }
+  Resumed resume(const Timer&, Step&) override { return {}; }
 };
 
 }  // namespace dunning

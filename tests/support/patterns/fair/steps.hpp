@@ -1,14 +1,12 @@
 #pragma once
 
-#include "fair/fair.quadrille.hpp"
+#include "fair/fair.steps.hpp"
 #include "quadrille/outside.hpp"
 #include "quadrille/quadrille.hpp"
 
 #include <functional>
 
 namespace fair {
-
-using quadrille::Step;
 
 struct Visit {
   std::uint32_t seats = 0;
@@ -24,7 +22,7 @@ constexpr std::int64_t seat_cents = 250;
 constexpr std::int64_t deposit_cents = 7;
 
 /// No step has a guard against repetitions or races.
-struct Fair : FairSteps<Visit> {
+struct Fair : steps::FairWith<Visit> {
   Provider provider;
 
   bool ask(Step& step, const std::string& action, const std::string& what, std::int64_t cents = 0) const {
@@ -37,23 +35,17 @@ struct Fair : FairSteps<Visit> {
         static_cast<void>(step.outside("reverse " + call.key,
                                        [&](const std::string& key) { return provider("reverse", key, call.key, 0); }));
   }
-  static NoOutcome nothing() {
-    NoOutcome outcome;
-    outcome.mutable_nothing();
-    return outcome;
-  }
 
-  Ordered order(const OrderTickets& command, const Visit&, Step& step) override {
+  Ordered order(const OrderTickets& command, Step& step) override {
     ask(step, "send", "registration");
     Ordered ordered;
     ordered.set_seats(command.seats());
     return ordered;
   }
-  NoOutcome mail(const MailCause& cause, const Visit&, Step& step) override {
+  void mail(const MailCause& cause, Step& step) override {
     ask(step, "send", cause.has_ordered() ? "welcome mail" : "invitation mail");
-    return nothing();
   }
-  PayOutcome pay(const PayCause&, const Visit&, Step& step) override {
+  PayOutcome pay(const PayCause&, Step& step) override {
     PayOutcome outcome;
     if (!ask(step, "charge", "ticket, try " + std::to_string(step.round().number), ticket_cents)) {
       outcome.mutable_declined();
@@ -63,7 +55,7 @@ struct Fair : FairSteps<Visit> {
     outcome.mutable_paid();
     return outcome;
   }
-  RepeatOutcome repeat(const Declined&, const Visit&, Step& step) override {
+  RepeatOutcome repeat(const Declined&, Step& step) override {
     RepeatOutcome outcome;
     if (step.round().last)
       outcome.mutable_abandoned();
@@ -71,19 +63,19 @@ struct Fair : FairSteps<Visit> {
       outcome.mutable_repeated();
     return outcome;
   }
-  DivideOutcome divide(const Paid&, const Visit& visit, Step&) override {
+  DivideOutcome divide(const Paid&, Step&, const Visit& visit) override {
     DivideOutcome outcome;
     outcome.mutable_divided();
     for (std::uint32_t number = 1; number <= visit.seats; ++number) outcome.add_seats()->set_number(number);
     return outcome;
   }
-  Reserved reserve(const SeatWanted& seat, const Visit&, Step& step) override {
+  Reserved reserve(const SeatWanted& seat, Step& step) override {
     static_cast<void>(step.add("asked/" + step.key(), 1));  // its transaction is open during the call
     ask(step, "charge", "seat " + std::to_string(seat.number()), seat_cents);
     return {};
   }
-  Invited invite(const Seats&, const Visit&, Step&) override { return {}; }
-  ConfirmOutcome confirm(const ConfirmVisit& command, const Visit&, Step& step) override {
+  Invited invite(const Seats&, Step&) override { return {}; }
+  ConfirmOutcome confirm(const ConfirmVisit& command, Step& step) override {
     ConfirmOutcome outcome;
     if (command.comes() && ask(step, "charge", "deposit", deposit_cents))
       outcome.mutable_confirmed();
@@ -91,22 +83,19 @@ struct Fair : FairSteps<Visit> {
       outcome.mutable_withdrawn();
     return outcome;
   }
-  Expired expire(const quadrille::v1::Timer&, const Visit&, Step& step) override {
+  Expired expire(const quadrille::v1::Timer&, Step& step) override {
     ask(step, "send", "reminder");
     return {};
   }
-  Released release(const ReleaseCause&, const Visit&, Step& step) override {
+  Released release(const ReleaseCause&, Step& step) override {
     reverse_calls(step, "Reserve");
     return {};
   }
-  Refunded refund(const Released&, const Visit&, Step& step) override {
+  Refunded refund(const Released&, Step& step) override {
     reverse_calls(step, "Pay");
     return {};
   }
-  NoOutcome give(const Donate& command, const Visit&, Step& step) override {
-    static_cast<void>(step.add("donations", command.cents()));
-    return nothing();
-  }
+  void give(const Donate& command, Step& step) override { static_cast<void>(step.add("donations", command.cents())); }
 };
 
 }  // namespace fair

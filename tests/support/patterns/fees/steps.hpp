@@ -1,24 +1,22 @@
 #pragma once
 
-#include "fees/fee-steps.quadrille.hpp"
+#include "fees/fee-steps.steps.hpp"
 #include "support/patterns/make.hpp"
-#include "support/patterns/stateless.hpp"
 
 namespace fees {
 
 using patterns::make;
-using patterns::Stateless;
-using quadrille::Step;
 
-struct Fees : FeeSteps<Stateless> {
-  Assessed assess(const AssessFee&, const Stateless&, Step&) override { return {}; }
-  InvoiceOutcome invoice(const Due&, const Stateless&, Step& step) override {
+struct Fees : steps::Fee {
+  /// It takes its state, so that a key may start further sagas.
+  Assessed assess(const AssessFee&, Step&, const State&) override { return {}; }
+  InvoiceOutcome invoice(const Due&, Step& step) override {
     return make<InvoiceOutcome>(step.key() == "exempt" ? "waived {}" : "invoiced {}");
   }
-  RemindOutcome remind(const quadrille::v1::Timer&, const Stateless&, Step& step) override {
+  RemindOutcome remind(const quadrille::v1::Timer&, Step& step) override {
     return make<RemindOutcome>(step.round().last ? "lapsed {}" : "reminded {}");
   }
-  Paid pay(const PayFee&, const Stateless&, Step&) override { return {}; }
+  Paid pay(const PayFee&, Step&) override { return {}; }
 };
 
 }  // namespace fees

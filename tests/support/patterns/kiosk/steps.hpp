@@ -1,6 +1,6 @@
 #pragma once
 
-#include "kiosk/kiosk.quadrille.hpp"
+#include "kiosk/kiosk.steps.hpp"
 
 #include <functional>
 
@@ -10,7 +10,7 @@ namespace kiosk {
 using Provider = std::function<std::string(const std::string&, const std::string&, const std::string&)>;
 constexpr std::int64_t price = 1000;
 
-struct Kiosk : KioskSteps<>::WithRules {
+struct Kiosk : steps::Kiosk {
   Provider provider;
   bool is_released = false;  ///< uses Step::outside()
 

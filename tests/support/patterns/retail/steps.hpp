@@ -1,21 +1,17 @@
 #pragma once
 
-#include "retail/billing.quadrille.hpp"
-#include "support/patterns/stateless.hpp"
+#include "retail/billing.steps.hpp"
 
 namespace retail {
 
-using patterns::Stateless;
-using quadrille::Step;
-
-struct Billing : BillingSteps<Stateless> {
-  Billed bill(const Bought& bought, const Stateless&, Step& step) override {
+struct Billing : steps::Billing {
+  Billed bill(const Bought& bought, Step& step) override {
     static_cast<void>(step.add("revenue", bought.cents()));
     Billed billed;
     billed.set_cents(bought.cents());
     return billed;
   }
-  Closed close(const Packed&, const Stateless&, Step&) override { return {}; }
+  Closed close(const Packed&, Step&) override { return {}; }
 };
 
 }  // namespace retail

@@ -1,39 +1,36 @@
 #pragma once
 
-#include "seats/checkout.quadrille.hpp"
-#include "seats/hall.quadrille.hpp"
-#include "support/patterns/stateless.hpp"
+#include "seats/checkout.steps.hpp"
+#include "seats/hall.steps.hpp"
 
 namespace seats {
 
-using patterns::Stateless;
-using quadrille::Step;
 using quadrille::v1::Timer;
 
-struct Hall : HallSteps<Stateless> {
-  Held hold(const BookSeats& booking, const Stateless&, Step& step) override {
+struct Hall : steps::Hall {
+  Held hold(const BookSeats& booking, Step& step) override {
     if (!step.hold("seats", booking.count())) throw quadrille::Error(quadrille::Disposition::park, "sold out");
     return {};
   }
-  WatchOutcome watch(const Timer&, const Stateless&, Step& step) override { return step.already_recorded(); }
-  Sold sell(const Paid&, const Stateless&, Step& step) override {
+  void watch(const Timer&, Step&) override {}
+  Sold sell(const Paid&, Step& step) override {
     step.settle("seats");
     return {};
   }
-  Freed free(const Expired&, const Stateless&, Step& step) override {
+  Freed free(const Expired&, Step& step) override {
     step.release("seats");
     return {};
   }
 };
 
-struct Checkout : CheckoutSteps<Stateless> {
-  PageOpened open(const Held& held, const Stateless&, Step&) override {
+struct Checkout : steps::Checkout {
+  PageOpened open(const Held& held, Step&) override {
     PageOpened page;
     page.set_payment_ref("ref-" + held.id());  // a real provider chooses it
     return page;
   }
-  Paid confirm(const ConfirmPayment&, const Stateless&, Step&) override { return {}; }
-  Expired expire(const Timer&, const Stateless&, Step&) override { return {}; }
+  Paid confirm(const ConfirmPayment&, Step&) override { return {}; }
+  Expired expire(const Timer&, Step&) override { return {}; }
 };
 
 }  // namespace seats
