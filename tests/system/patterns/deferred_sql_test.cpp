@@ -1,4 +1,5 @@
 // Steps whose SQL and counted resources are deferred to a shared transaction.
+#include "kiosk/kiosk.quadrille.hpp"
 #include "ports/step_sql.hpp"
 #include "postgres/postgres_store.hpp"
 #include "system/patterns/scripted_sales.hpp"
@@ -126,7 +127,7 @@ TEST_F(DeferredSql, NoCallAndNoEndlessLoopFollowsFromAnAssumedRow) {
 
 TEST_F(DeferredSql, AnOlderBaseClassGetsNoAssumedRow) {
   std::atomic<std::size_t> rows = 0;
-  sell<kiosk::Kiosk>(
+  sell<kiosk::KioskSteps<>::WithRules>(
       [&](Step& step, int) { return (rows += step.query("DELETE FROM sales RETURNING 1").size()) == 0; });
   EXPECT_EQ(rows, 0U);
 }

@@ -1,4 +1,5 @@
 // Steps whose SQL needs a transaction of its own, and steps that run again.
+#include "kiosk/kiosk.quadrille.hpp"
 #include "postgres/postgres_store.hpp"
 #include "system/patterns/scripted_sales.hpp"
 
@@ -72,7 +73,7 @@ TEST_F(OwnTransaction, DoesNotCommitAMessageThatRetentionHasExpired) {
 TEST_F(OwnTransaction, OlderClassRunsNoCodeAfterARejectedWrite) {
   sql("kiosk", "ALTER TABLE sales ADD CHECK (id % 2 = 0)");
   std::atomic<int> wrong = 0;
-  sell<kiosk::Kiosk>([&](Step& step, int sale) {
+  sell<kiosk::KioskSteps<>::WithRules>([&](Step& step, int sale) {
     try {
       step.query("INSERT INTO sales VALUES ($1)", sale);
     } catch (const SqlError&) {
