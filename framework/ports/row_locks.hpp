@@ -24,6 +24,8 @@ struct GuardedWrite {
   SqlCommand statement;
   std::function<void()> send;
   std::function<bool(const std::string& table, const LockedRows&)> approve;
+  /// Asked after a write whose rows were not all locked before it. `has_searched`: the store has tried to find them.
+  std::function<bool(bool has_searched)> confirm;
   std::vector<std::string> tables{};
   bool doubts_inserts = false;  ///< a new row may take the place of one that has just been deleted
 };
@@ -41,12 +43,14 @@ class RowLocks {
   [[nodiscard]] virtual bool is_any_newer(std::span<const std::string> /*versions*/, const std::string& /*snapshot*/) {
     return false;
   }
+  /// Whether any other transaction has committed after the snapshot.
+  [[nodiscard]] virtual bool has_commits_since(const std::string& /*snapshot*/) { return false; }
   /// Whether another application has an open transaction that has written or locked rows of the table.
   [[nodiscard]] virtual bool has_outside_writer(const std::string& /*table*/) { return false; }
   /// Waits until the statement gets its locks, and keeps neither them nor its effects.
   virtual void await_locks(const SqlCommand& /*statement*/) {}
-  /// Sends the write. If it replaces rows of its tables, it is undone, and sent again once those rows are locked and
-  /// approved. False, and no effect, if they are not approved or keep changing.
+  /// Sends the write. If it replaces rows of its tables and is not confirmed, it is undone, and sent again once those
+  /// rows are locked and approved. False, and no effect, if they are not approved or keep changing.
   [[nodiscard]] virtual bool write_locked_rows(const GuardedWrite& write) {
     write.send();
     return true;

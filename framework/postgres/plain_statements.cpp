@@ -74,6 +74,8 @@ SqlEffects PlainStatements::inspect(std::string_view statement, bool may_connect
       (shape.returns_rows || !shape.writes.empty()) && std::ranges::all_of(bodies, [&](const auto* text) {
         return !text->may_change_session && lacks(*text, Reason::writes);
       });
+  for (const auto* text : bodies)
+    effects.shape.may_change_session |= text->may_change_session || text->names.contains("set_config");
   return effects;
 }
 

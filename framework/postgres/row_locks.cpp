@@ -17,6 +17,11 @@ SELECT FROM txid_current_snapshot() AS present, unnest($1::bigint[]) AS version,
            WHERE txid_visible_in_snapshot(running, present)) AS f (first)
 WHERE CASE WHEN id >= first THEN txid_status(id) = 'committed' END LIMIT 1)";
 
+constexpr const char* find_later_commit = R"(
+SELECT FROM (SELECT txid_snapshot_xip($1) UNION ALL
+             SELECT generate_series(txid_snapshot_xmax($1), txid_snapshot_xmax(txid_current_snapshot()) - 1)) AS t (id)
+WHERE txid_status(id) = 'committed' LIMIT 1)";
+
 constexpr const char* find_outside_writer = R"(
 SELECT FROM pg_catalog.pg_locks JOIN pg_catalog.pg_class ON oid = relation JOIN pg_catalog.pg_stat_activity USING (pid)
 WHERE relname = $1 AND mode IN ('RowExclusiveLock', 'RowShareLock') AND datname = current_database()
@@ -36,8 +41,6 @@ struct RowChanges {
   std::int64_t replaced = 0;  ///< updated or deleted
   std::int64_t inserted = 0;
   bool is_counted = true;  ///< otherwise, one replaced row is assumed
-
-  bool operator==(const RowChanges&) const = default;
 };
 
 /// Begins a trial and sends the write. Returns the tables that need an approval, by their oids.
@@ -79,6 +82,10 @@ bool PostgresRowLocks::is_any_newer(std::span<const std::string> versions, const
          !session_.run(within_step(find_newer_version, {postgres::array_of(versions), snapshot})).empty();
 }
 
+bool PostgresRowLocks::has_commits_since(const std::string& snapshot) {
+  return !session_.run(within_step(find_later_commit, {snapshot})).empty();
+}
+
 bool PostgresRowLocks::has_outside_writer(const std::string& table) {
   const auto writers = transaction_.try_step_sql(find_outside_writer, std::span(&table, 1));
   return writers && !writers->empty();
@@ -89,29 +96,24 @@ void PostgresRowLocks::await_locks(const SqlCommand& statement) {
 }
 
 bool PostgresRowLocks::write_locked_rows(const GuardedWrite& write) {
-  constexpr int max_trials = 5;
+  constexpr int max_trials = 3;
   std::map<std::string, WriteTargets> targets;
-  std::map<std::string, RowChanges> previous;
   for (int trial = 0; trial < max_trials; ++trial) {
-    auto changes = changes_of(session_, write);
-    const bool is_as_before = changes == previous;
-    // The count is too high if a row is changed twice, so a search of the whole table has the last word.
+    const auto changes = changes_of(session_, write);
     const auto were_locked = [&](const auto& table) {
       const auto found = targets.find(table.first);
-      return found != targets.end() && (!table.second.is_counted || (is_as_before && found->second.is_exhausted()) ||
-                                        found->second.count_replaced() >= table.second.replaced);
+      return found != targets.end() && table.second.is_counted &&
+             found->second.count_replaced() >= table.second.replaced;
     };
-    if (std::ranges::all_of(changes, were_locked)) {
+    if (std::ranges::all_of(changes, were_locked) || write.confirm(trial > 0)) {
       session_.run(within_step(end_trial));
       return true;
     }
     undo_trial(session_);
     for (const auto& [oid, change] : changes) {
       auto& found = targets.try_emplace(oid, transaction_, session_, write.statement, oid).first->second;
-      if (!write.approve(found.table(), found.lock(static_cast<std::size_t>(change.replaced), is_as_before)))
-        return false;
+      if (!write.approve(found.table(), found.lock(static_cast<std::size_t>(change.replaced)))) return false;
     }
-    previous = std::move(changes);
   }
   return false;
 }

@@ -51,25 +51,22 @@ WriteTargets::WriteTargets(Transaction& transaction, Session& session, const Sql
   for (std::size_t i = 0; i < answers[1].size(); ++i) index_conditions_.push_back(answers[1].text(i, 0));
 }
 
-const LockedRows& WriteTargets::lock(std::size_t expected, bool has_missed) {
+const LockedRows& WriteTargets::lock(std::size_t expected) {
+  constexpr std::size_t max_other_rows = 500;  // a part of an index may match most of the table
   locked_ = {.query = {}, .rows = {{std::nullopt}}};
-  is_exhausted_ = true;
   if (expected == 0) return locked_;
-  std::optional<Found> found = has_missed ? Found() : returned_by_write();
-  const auto is_enough = [&] { return found && found->size() >= expected; };
+  auto found = returned_by_write();
   auto values = constants_of(write_.text);
   std::ranges::remove_copy(write_.parameters, std::back_inserter(values), sql_null);
-  for (const auto& condition : index_conditions_)
-    if (!is_enough()) found = replaced_where({condition, {postgres::array_of(values)}});
-  const bool searches_all = !is_enough();
-  if (searches_all) found = replaced_where({"true", {}});
-
-  if (!found) return locked_;
-  auto query = lock_query(*found);
-  if (auto rows = transaction_.try_step_sql(query.text, query.parameters)) {
-    is_exhausted_ = searches_all && rows->size() >= found->size();
-    locked_ = {std::move(query), std::move(*rows)};
+  for (const auto& condition : index_conditions_) {
+    if (found.size() >= expected) break;
+    auto rows = replaced_where({condition, {postgres::array_of(values)}}, expected + max_other_rows);
+    if (rows.size() > found.size()) found = std::move(rows);
   }
+  if (found.empty()) return locked_;
+  auto query = lock_query(found);
+  if (auto rows = transaction_.try_step_sql(query.text, query.parameters))
+    locked_ = {std::move(query), std::move(*rows)};
   return locked_;
 }
 
@@ -88,15 +85,13 @@ WriteTargets::Found WriteTargets::returned_by_write() {
   return found;
 }
 
-std::optional<WriteTargets::Found> WriteTargets::replaced_where(const SqlCommand& condition) {
-  // The cursor reads xmax after the write, which leaves a recent transaction or multixact there.
+WriteTargets::Found WriteTargets::replaced_where(const SqlCommand& condition, std::size_t max_rows) {
   const SqlCommand cursor{"DECLARE quadrille_before NO SCROLL CURSOR FOR SELECT " + key_ + ", tableoid, ctid FROM " +
-                              name_ + " WHERE (age(xmax) <= 0 OR mxid_age(xmax) BETWEEN 0 AND 1000000) AND " +
-                              condition.text,
+                              name_ + " WHERE " + condition.text,
                           condition.parameters};
-  std::optional<Found> found;
+  Found found;
   rehearse(session_, [&] {
-    const SqlCommand fetch{"FETCH ALL quadrille_before", {}};
+    const SqlCommand fetch{"FETCH " + std::to_string(max_rows) + " FROM quadrille_before", {}};
     const auto answers = session_.run_all({within_step(cursor), within_step(write_), within_step(fetch)});
     found = gone_of(answers.back().to_sql_rows());
   });
@@ -118,7 +113,7 @@ WriteTargets::Found WriteTargets::gone_of(const Found& rows) {
 SqlCommand WriteTargets::lock_query(const Found& rows) const {
   const auto select = (has_system_columns_ ? "SELECT xmin, tableoid, ctid FROM " : "SELECT NULL FROM ") + name_;
   // A key finds its row after an update too.
-  if (!rows.empty() && std::ranges::all_of(rows, [](const SqlRow& row) { return row[0].has_value(); }))
+  if (std::ranges::all_of(rows, [](const SqlRow& row) { return row[0].has_value(); }))
     return {select + " WHERE " + has_key_ + " FOR NO KEY UPDATE", {array_of_column(rows, 0)}};
   return {
       select + " WHERE ctid = ANY($2) AND (tableoid, ctid) IN (SELECT * FROM unnest($1::oid[], $2)) FOR NO KEY UPDATE",

@@ -5,25 +5,23 @@
 namespace quadrille::postgres {
 
 /// Finds and locks the rows of one table that a write replaces, by rehearsing it. An upsert returns their keys. For any
-/// other write, a cursor from before it shows which rows are gone: first among those that an index finds for the
-/// write's values, and then among all.
+/// other write, a cursor from before it shows which rows are gone, among those that an index finds for the write's
+/// values. It may miss rows, because it never scans the table.
 class WriteTargets {
  public:
   WriteTargets(Transaction& transaction, Session& session, const SqlCommand& write, const std::string& oid);
 
   [[nodiscard]] const std::string& table() const { return table_; }
-  /// Searches until it has found `expected` rows. `has_missed`: the last search was not enough.
-  [[nodiscard]] const LockedRows& lock(std::size_t expected, bool has_missed);
+  /// Searches until it has found `expected` rows.
+  [[nodiscard]] const LockedRows& lock(std::size_t expected);
   /// After the write: how many of the locked rows it has replaced.
   [[nodiscard]] std::int64_t count_replaced();
-  /// No search could lock further rows.
-  [[nodiscard]] bool is_exhausted() const { return is_exhausted_; }
 
  private:
   /// Each row has its key or version, its tableoid and its ctid.
   using Found = std::vector<SqlRow>;
   [[nodiscard]] Found returned_by_write();
-  [[nodiscard]] std::optional<Found> replaced_where(const SqlCommand& condition);
+  [[nodiscard]] Found replaced_where(const SqlCommand& condition, std::size_t max_rows);
   [[nodiscard]] Found gone_of(const Found& rows);
   [[nodiscard]] SqlCommand lock_query(const Found& rows) const;
 
@@ -39,7 +37,6 @@ class WriteTargets {
   std::vector<std::string> index_conditions_;
 
   LockedRows locked_;
-  bool is_exhausted_ = false;
 };
 
 }  // namespace quadrille::postgres

@@ -31,7 +31,8 @@ bool ReadGuard::Query::has_same_rows(Transaction& transaction) const try {
   return false;
 }
 
-ReadGuard::ReadGuard(Terms terms, KnownQueries& known) : terms_(std::move(terms)), known_(known) {
+ReadGuard::ReadGuard(Terms terms, KnownQueries& known, ReadCommitted read_committed)
+    : terms_(std::move(terms)), known_(known), read_committed_(std::move(read_committed)) {
   for (const auto& [names, needs] : terms_.early) needed_[names].writes = needs.writes;
 }
 
@@ -39,6 +40,9 @@ void ReadGuard::remember(Query query) {
   if (!query.effects.shape.returns_rows || query.effects.reads.empty()) return;
   query.precedes_call = is_pinned_;
   query.follows_savepoint = has_savepoint_;
+  if (is_portable(query.effects) &&
+      std::ranges::find_first_of(written_tables_, query.effects.reads) == written_tables_.end())
+    query.committed_rows = query.rows;
   queries_.push_back(std::move(query));
 }
 
@@ -57,6 +61,7 @@ void ReadGuard::note_call(bool is_in_transaction) {
 void ReadGuard::note_control(SqlControl control, bool undoes_all) {
   has_savepoint_ |= control == SqlControl::begin || control == SqlControl::savepoint;
   if (control != SqlControl::rollback && control != SqlControl::rollback_to) return;
+  has_session_state_ |= !settings_.empty();
   for (auto& query : queries_) {
     query.checked = query.early;
     if (!(undoes_all || query.follows_savepoint) || !is_repeatable(query.effects) || query.effects.varies) continue;
@@ -71,11 +76,12 @@ bool ReadGuard::is_worth_a_rerun(const Check& check, const Statement& writer) co
   if (check.write.kind < SqlWrite::Kind::overwrites) return false;
   if (queries_[check.query].is_comparable()) return true;
   if (check.is_first) return false;
-  // Only a row's version can tell, and that may belong to a row which the query has not read.
+  // Without committed rows, only a row's version can tell, and that may belong to a row which the query has not read.
   const auto& verb = writer.effects.shape.verb;
   const auto reads_again = [&](const Query& later) { return later.effects.reads.contains(check.write.table); };
   return !is_pinned_ || (verb != "update" && verb != "delete" &&
-                         std::ranges::none_of(std::span(queries_).subspan(check.query + 1), reads_again));
+                         (queries_[check.query].committed_rows ||
+                          std::ranges::none_of(std::span(queries_).subspan(check.query + 1), reads_again)));
 }
 
 std::vector<ReadGuard::Check> ReadGuard::checks_before(const Statement& writer) {
@@ -99,8 +105,15 @@ std::vector<ReadGuard::Check> ReadGuard::checks_before(const Statement& writer) 
 
 void ReadGuard::note_sent(const Statement& statement) {
   has_written_ |= !is_repeatable(statement.effects);
-  for (const auto& write : statement.effects.writes)
+  if (const auto& shape = statement.effects.shape; shape.may_change_session) {
+    settings_.push_back({statement.text, statement.parameters});
+    has_session_state_ |= !is_repeatable(statement.effects) || !statement.effects.reads.empty() ||
+                          !(shape.verb == "set" || shape.only_reads());
+  }
+  for (const auto& write : statement.effects.writes) {
+    written_tables_.insert(write.table);
     for (auto& query : queries_) query.precedes_write |= query.effects.reads.contains(write.table);
+  }
 }
 
 ReadGuard::Lock ReadGuard::lock_for(const Query& query, const SqlWrite& write, bool has_rows) const {

@@ -41,6 +41,7 @@ struct KnownQueries {
   KnownStatements after_calls;    ///< they have been sent in a run that must not be repeated
   KnownStatements before_writes;  ///< and such a run has written what they read
   KnownStatements before_turns;   ///< and row locks were not enough for that
+  KnownStatements before_hidden_rows;  ///< they precede a write whose rows a search has missed
 };
 
 /// Prevents lost updates in one run of a step. Before the step writes a table that a query has read, that query is
@@ -68,7 +69,11 @@ class ReadGuard {
     std::optional<SqlCommand> blocked;  ///< see blocked()
   };
 
-  ReadGuard(Terms terms, KnownQueries& known);
+  /// Runs a query on another connection, after the settings. Nothing if it fails or locks rows there.
+  using ReadCommitted =
+      std::function<std::optional<std::vector<SqlRow>>(std::span<const SqlCommand> settings, const SqlCommand& query)>;
+
+  ReadGuard(Terms terms, KnownQueries& known, ReadCommitted read_committed);
 
   /// Remembers a query that has run outside the transaction.
   void note(const Statement& query) { remember({query}); }
@@ -108,6 +113,8 @@ class ReadGuard {
     std::set<SqlWrite> checked{};
     std::optional<std::string> snapshot{};  ///< from before it was last seen to hold
     std::set<std::string> versions{};       ///< of rows that were locked by then
+    std::optional<std::vector<SqlRow>> committed_rows{};  ///< its result without the step's own writes, if known
+    std::vector<SqlCommand> settings{};                   ///< that it has run with
     bool avoids_row_locks = false;
     bool precedes_call = false;  ///< or follows one in its transaction
     bool follows_savepoint = false;
@@ -148,6 +155,12 @@ class ReadGuard {
   /// The wide turn is that of the table, and a narrow one that of the query with its parameters.
   void take_turn(Transaction& transaction, const Statement& query, const std::string& table);
   void take_snapshot(Transaction& transaction, Query& query);
+  /// Whether no one else has changed the query's result. Also works after the step's write. Nothing if that is unknown.
+  [[nodiscard]] std::optional<bool> is_unchanged(Transaction& transaction, const Query& query) const;
+  /// Another connection would get the same rows from the same data.
+  [[nodiscard]] bool is_portable(const SqlEffects& query) const {
+    return !has_session_state_ && !query.shape.may_change_session && is_repeatable(query) && !query.varies;
+  }
   [[nodiscard]] bool holds(Transaction& transaction, const Check& check, Writing& writing);
   [[nodiscard]] GuardedWrite guarded(Transaction& transaction, const Writing& writing, std::function<void()> send);
   /// Whether the step may overwrite these rows with what it has computed from the query.
@@ -160,6 +173,9 @@ class ReadGuard {
   Terms terms_;
   EarlyLocks needed_;
   KnownQueries& known_;
+  ReadCommitted read_committed_;
+  std::vector<SqlCommand> settings_;  ///< statements such as SET LOCAL
+  std::set<std::string> written_tables_;
   std::vector<Query> queries_;
   std::vector<std::string> first_queries_;  ///< for KnownQueries::after_calls
   std::string first_snapshot_;
@@ -171,6 +187,7 @@ class ReadGuard {
   bool is_pinned_ = false;  ///< it has called in its transaction
   bool has_written_ = false;
   bool has_written_before_call_ = false;
+  bool has_session_state_ = false;  ///< that settings_ does not reproduce, such as a temporary table
   bool has_savepoint_ = false;
   bool has_own_locks_ = false;  ///< a query with a locking clause has returned rows
   bool has_turn_ = false;

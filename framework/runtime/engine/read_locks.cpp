@@ -75,6 +75,15 @@ void ReadGuard::take_turn(Transaction& transaction, const Statement& query, cons
 void ReadGuard::take_snapshot(Transaction& transaction, Query& query) {
   const auto& snapshot = query.snapshot.emplace(transaction.row_locks().snapshot());
   if (first_snapshot_.empty()) first_snapshot_ = snapshot;
+  const bool needs_rows = is_pinned_ || known_.before_hidden_rows.contains(query.text);
+  if (needs_rows && has_written_ && !snapshot.empty() && !query.committed_rows && is_portable(query.effects))
+    query.committed_rows = read_committed_(query.settings, query);
+}
+
+std::optional<bool> ReadGuard::is_unchanged(Transaction& transaction, const Query& query) const {
+  if (query.snapshot && !transaction.row_locks().has_commits_since(*query.snapshot)) return true;
+  const auto rows = query.committed_rows ? read_committed_(query.settings, query) : std::nullopt;
+  return rows ? std::optional(rows == query.committed_rows) : std::nullopt;
 }
 
 bool ReadGuard::holds(Transaction& transaction, const Check& check, Writing& writing) try {
@@ -104,7 +113,15 @@ GuardedWrite ReadGuard::guarded(Transaction& transaction, const Writing& writing
       return check.write.table != table || may_overwrite(transaction, queries_[check.query], targets);
     });
   };
-  GuardedWrite write{{writing.statement.text, writing.statement.parameters}, std::move(send), approve};
+  // The write has locked its rows, so another transaction's change of them has committed by now.
+  const auto confirm = [this, &transaction, &writing](bool has_searched) {
+    return std::ranges::all_of(writing.open, [&](const Check& check) {
+      const auto& query = queries_[check.query];
+      if (has_searched) known_.before_hidden_rows.set(query.text, true);
+      return known_.before_hidden_rows.contains(query.text) && is_unchanged(transaction, query).value_or(false);
+    });
+  };
+  GuardedWrite write{{writing.statement.text, writing.statement.parameters}, std::move(send), approve, confirm};
   for (const auto& check : writing.open) {
     const auto& query = queries_[check.query];
     write.tables.push_back(check.write.table);
@@ -116,12 +133,15 @@ GuardedWrite ReadGuard::guarded(Transaction& transaction, const Writing& writing
 bool ReadGuard::may_overwrite(Transaction& transaction, Query& query, const LockedRows& targets) {
   needed_[query.effects.shape.names].targets.insert(targets.query);
   const auto versions = versions_of(targets);
-  // Without versions or a useful comparison, another run could only take the same locks.
-  if (!versions) {
-    const bool has_early_targets = !query.early.empty() && !terms_.early.at(query.effects.shape.names).targets.empty();
-    return (query.is_comparable() ? terms_.keeps_changing : has_early_targets || query.precedes_call) ||
-           query.has_same_rows(transaction);
-  }
+  const auto still_holds = [&](bool if_unknown) {
+    return query.has_same_rows(transaction) ||
+           (!query.is_comparable() && is_unchanged(transaction, query).value_or(if_unknown));
+  };
+  // Nothing is locked, so the write only inserts or has to be confirmed. Another run could only take the same locks.
+  if (targets.query.text.empty())
+    return still_holds(query.precedes_call ||
+                       (!query.early.empty() && !terms_.early.at(query.effects.shape.names).targets.empty()));
+  if (!versions) return still_holds(false);
   std::vector<std::string> unseen;
   for (const auto& version : *versions)
     if (!query.versions.contains(version) && !old_versions_.contains(version)) unseen.push_back(version);
@@ -130,7 +150,7 @@ bool ReadGuard::may_overwrite(Transaction& transaction, Query& query, const Lock
     old_versions_.insert(unseen.begin(), unseen.end());
     return true;
   }
-  return !locks.is_any_newer(unseen, query.snapshot.value_or(first_snapshot_)) || query.has_same_rows(transaction);
+  return !locks.is_any_newer(unseen, query.snapshot.value_or(first_snapshot_)) || still_holds(false);
 }
 
 void ReadGuard::note_decision() {
@@ -200,6 +220,7 @@ std::optional<std::vector<SqlRow>> ReadGuard::run(Transaction& transaction, cons
   if (is_pinned_) lock_after_call(transaction, statement);
 
   Query sent{statement};
+  sent.settings = settings_;
   std::set<std::vector<SqlRow>> locked;
   if (locks_early(statement.effects)) locked = lock_early(transaction, sent);
   if (writing.open.empty())
@@ -222,8 +243,9 @@ std::optional<std::vector<SqlRow>> ReadGuard::run(Transaction& transaction, cons
   }
   has_own_locks_ |= shape.locks_rows && !sent.rows.empty();
   note_sent(statement);
-  remember(sent);
-  return std::move(sent.rows);
+  auto rows = sent.rows;
+  remember(std::move(sent));
+  return rows;
 }
 
 }  // namespace quadrille::runtime

@@ -30,7 +30,8 @@ StepSession::StepSession(StepEnvironment& environment, const Job& job, Terms ter
               .has_waited = job.state.busy_runs > 0,
               .keeps_changing = job.state.changed_reads > environment.tuning.free_changed_reads / 2,
               .blocked = job.state.blocked_statement},
-             environment.queries) {}
+             environment.queries,
+             [this](auto settings, const auto& query) { return read_committed(settings, query); }) {}
 
 void StepSession::restart(Rerun reason) {
   if (!result_.rerun) result_.rerun = reason;

@@ -84,6 +84,8 @@ class StepSession final : public StepDatabase {
   // step_statements.cpp
   [[nodiscard]] std::optional<Rerun> repeat_deferred(Transaction& transaction, bool with_resources);
   [[nodiscard]] std::optional<std::vector<SqlRow>> query_alone(const ReadGuard::Statement& query);
+  [[nodiscard]] std::optional<std::vector<SqlRow>> read_committed(std::span<const SqlCommand> settings,
+                                                                  const SqlCommand& query);
   /// Null if nothing speaks against it.
   [[nodiscard]] const char* why_not_deferred(const SqlEffects& statement) const;
   /// Notes whether the statement is slow.

@@ -120,6 +120,17 @@ std::optional<std::vector<SqlRow>> StepSession::query_alone(const ReadGuard::Sta
   return rows;
 }
 
+std::optional<std::vector<SqlRow>> StepSession::read_committed(std::span<const SqlCommand> settings,
+                                                               const SqlCommand& query) try {
+  const auto place = await(environment_.reading_connections);
+  const auto transaction = environment_.store.begin();
+  transaction->limit_lock_waits(std::chrono::milliseconds(1));  // the step's own transaction may have the lock
+  for (const auto& setting : settings) transaction->step_sql(setting.text, setting.parameters);
+  return transaction->query_alone(query.text, query.parameters);
+} catch (const Error&) {
+  return std::nullopt;
+}
+
 std::optional<Rerun> StepSession::repeat_deferred(Transaction& transaction, bool with_resources) try {
   for (auto& change : std::exchange(result_.deferred.changes, {})) {
     if (const auto* statement = std::get_if<DeferredStatement>(&change)) {

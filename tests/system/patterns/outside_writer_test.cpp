@@ -16,6 +16,7 @@ constexpr const char* fund_functions = R"(
     'BEGIN INSERT INTO funds VALUES ($1, 0) ON CONFLICT DO NOTHING; PERFORM set_fund($1, $2); END';
   CREATE FUNCTION insert_or_set(text, bigint) RETURNS void LANGUAGE plpgsql AS
     'BEGIN INSERT INTO funds VALUES ($1, $2); EXCEPTION WHEN unique_violation THEN PERFORM set_fund($1, $2); END';
+  CREATE FUNCTION put_twice(text, bigint) RETURNS void LANGUAGE sql AS 'SELECT put($1, 0); SELECT put($1, $2)';
   CREATE FUNCTION enter() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM put(NEW.account, NEW.cents); RETURN NULL; END';
   CREATE TRIGGER enter AFTER INSERT ON entries FOR EACH ROW EXECUTE FUNCTION enter();
   INSERT INTO funds VALUES ('imported', 0))";
@@ -25,6 +26,8 @@ constexpr const char* read_fund = "SELECT cents FROM funds WHERE account = $1";
 constexpr const char* sum_fund = "SELECT sum(cents) FROM funds WHERE account = $1";
 constexpr const char* upsert_fund = "INSERT INTO funds VALUES ($1, $2) ON CONFLICT (account) DO UPDATE SET cents = $2";
 constexpr const char* update_fund = "UPDATE funds SET cents = $2 WHERE account = $1";
+constexpr const char* sum_computed_fund = "SELECT sum(cents) FROM funds WHERE account = lower($1)";
+constexpr const char* put_computed_fund = "SELECT put(lower($1), $2)";
 
 constexpr std::array fund_reads{read_fund,
                                 sum_fund,
@@ -32,14 +35,14 @@ constexpr std::array fund_reads{read_fund,
                                 "SELECT cents FROM funds WHERE account = $1 FOR UPDATE",
                                 "SELECT sum(cents), random() FROM funds WHERE account = $1",
                                 "SELECT fund_of($1)"};
-/// The first four change the row once, and have its key among their values or return it.
 constexpr std::array fund_upserts{
     upsert_fund,
     "INSERT INTO funds AS f VALUES (lower($1), $2) ON CONFLICT (account) DO UPDATE SET cents = $2 RETURNING f.cents;",
     "SELECT put($1, $2)",
     "INSERT INTO entries VALUES ($1, $2)",
     "SELECT open_and_set($1, $2)",
-    "SELECT insert_or_set($1, $2)"};
+    "SELECT insert_or_set($1, $2)",
+    "SELECT put_twice($1, $2)"};
 
 /// An import has changed the row `imported`, and stays open.
 class OutsideWriter : public ScriptedSales {
@@ -96,6 +99,25 @@ class OutsideWriter : public ScriptedSales {
     EXPECT_EQ(cents_of(account), 101);
   }
 
+  /// A rival adds to the row up to 300 times, and commits to another table without a pause.
+  void expect_no_loss_under_load(const Code& add_one_to_ada) {
+    sql("kiosk", "INSERT INTO funds VALUES ('ada', 0); CREATE TABLE noise ()");
+    int added = 0;
+    std::jthread rival([&](const std::stop_token& stopping) {
+      send(*rival_, "SET synchronous_commit = off");
+      while (!stopping.stop_requested()) {
+        for (int i = 0; i < 20; ++i) send(*rival_, "INSERT INTO noise DEFAULT VALUES");
+        if (added == 300) continue;
+        send(*rival_, "UPDATE funds SET cents = cents + 1 WHERE account = 'ada'");
+        ++added;
+      }
+    });
+    for (int sale = 0; sale < 20; ++sale) begin_sale(add_one_to_ada);
+    EXPECT_TRUE(all_are_charged());
+    rival = {};
+    EXPECT_EQ(cents_of("ada"), 20 + added);
+  }
+
   std::array<Code, 100> codes_;
   int sold_ = 0;
   Scripted<kiosk::steps::Kiosk> service_;
@@ -125,6 +147,51 @@ TEST_F(OutsideWriter, RoleThatReadsSomeColumnsLosesNoUpdate) {
   open(keyed_funds, "SELECT (account, cents), INSERT, UPDATE (cents)");
   for (const auto* write : fund_upserts)
     for (const bool has_row : {false, true}) expect_both_updates(sum_fund, write, has_row);
+}
+
+TEST_F(OutsideWriter, FunctionOfARoleThatReadsSomeColumnsLosesNoUpdateUnderLoad) {
+  open(keyed_funds, "SELECT (account, cents), INSERT, UPDATE (cents)");
+  expect_no_loss_under_load(adding_one(sum_fund, "SELECT put($1, $2)", "ada"));
+}
+
+TEST_F(OutsideWriter, ServerWithoutRowCountersLosesNoUpdateUnderLoad) {
+  open(std::string(keyed_funds) +
+       "DO $$BEGIN EXECUTE format('ALTER DATABASE %I SET track_counts = off', current_database()); END$$;");
+  expect_no_loss_under_load(adding_one(sum_fund, "SELECT put($1, $2)", "ada"));
+}
+
+TEST_F(OutsideWriter, ComputedKeyAfterAnotherWriteLosesNoUpdateUnderLoad) {
+  open(keyed_funds);
+  expect_no_loss_under_load([](Step& step, int sale) {
+    adding_one(sum_computed_fund, put_computed_fund, "BOB")(step, sale);
+    return adding_one(sum_computed_fund, put_computed_fund, "ADA")(step, sale);
+  });
+  EXPECT_EQ(cents_of("bob"), 20);
+}
+
+TEST_F(OutsideWriter, ComputedKeyUnderRowSecurityLosesNoUpdateUnderLoad) {
+  open(std::string(keyed_funds) + R"(ALTER TABLE funds ENABLE ROW LEVEL SECURITY;
+    CREATE POLICY own ON funds USING (account = current_setting('shop.account', true));)");
+  expect_no_loss_under_load([](Step& step, int sale) {
+    step.query(sale % 2 == 0 ? "SET LOCAL shop.account = 'ada'" : "SELECT set_config('shop.account', 'ada', true)");
+    return adding_one(sum_computed_fund, put_computed_fund, "ADA")(step, sale);
+  });
+}
+
+TEST_F(OutsideWriter, LaterUpsertAfterACallInATransactionLosesNoUpdate) {
+  open(keyed_funds);
+  sql("kiosk", "INSERT INTO funds VALUES ('ada', 0), ('bob', 0)");
+  race("UPDATE funds SET cents = 100 WHERE account = 'bob'", [](Step& step, int) {
+    step.query("SAVEPOINT opening");
+    step.call("charge", [](const auto&) {});
+    for (const auto& [account, cents] : step.query<std::string, int>(
+             "SELECT account, sum(cents) FROM funds WHERE account < 'c' GROUP BY account ORDER BY account")) {
+      step.query(upsert_fund, account, cents + 1);
+      step.query(sum_fund, account);
+    }
+    return true;
+  });
+  EXPECT_EQ(cents_of("bob"), 101);
 }
 
 TEST_F(OutsideWriter, TableWithoutAKeyLosesNoUpdate) {
@@ -201,7 +268,7 @@ TEST_F(OutsideWriter, GuardReadsFewRowsOfALargeTable) {
                 "SELECT sum(seq_tup_read + idx_tup_fetch) FROM pg_stat_xact_user_tables WHERE schemaname = 'public'")
             .at(0));
   };
-  for (const auto* write : std::span(fund_upserts).first(4))
+  for (const auto* write : fund_upserts)
     for (const std::string prefix : {"a1", "new"})
       begin_sale([=](Step& step, int sale) {
         step.query("SAVEPOINT counting");
@@ -209,6 +276,7 @@ TEST_F(OutsideWriter, GuardReadsFewRowsOfALargeTable) {
         adding_one(sum_fund, write, prefix + std::to_string(sale))(step, sale);
         adding_one("SELECT sum(cents) FROM days WHERE account = $1", "SELECT put_day($1, $2)",
                    prefix + std::to_string(sale))(step, sale);
+        adding_one(sum_computed_fund, put_computed_fund, "A2" + std::to_string(sale))(step, sale);
         EXPECT_LT(rows_read(step) - before, 1000) << write;
         return true;
       });
