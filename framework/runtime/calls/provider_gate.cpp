@@ -25,7 +25,8 @@ void StepCalls::admit_before_start(const std::string& provider, std::string_view
 void StepCalls::reach_provider(const std::string& provider, const std::function<void()>& request) {
   if (provider.empty() || run_.cause.is_scenario || reaching_.contains(provider)) return request();
   // A run that has caught an unknown result may catch the next one too.
-  if (std::exchange(admitted_, {}) != provider && !unanswered_by_.contains(provider)) admit(provider, run_.step.name);
+  if (std::exchange(admitted_, {}) != provider && !unanswered_by_.contains(provider))
+    admit(provider, current_ && was_uncaught_ ? "" : run_.step.name);
   auto& outages = run_.part.outages();
   reaching_.insert(provider);
   try {

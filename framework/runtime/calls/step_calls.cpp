@@ -61,6 +61,8 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
   constexpr std::chrono::milliseconds no_limit{-1};  // such a call gets its answer in place of a resend
   const auto decision = decide(stored_request(full_request), terms.answer_if_lost ? no_limit : run_.step.resend_within);
   const auto index = decision.call;
+  was_uncaught_ =
+      records_[index].is_unknown() && !records_[index].is_in_flight() && records_[index].thrown == Thrown::nothing;
   if (decision.action != Action::park || decision.reason == CallDecision::Reason::window_ended) {
     reach(index);
     if (decision.action != Action::replay_error) records_[index].thrown = Thrown::nothing;

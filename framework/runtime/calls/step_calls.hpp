@@ -99,6 +99,7 @@ class StepCalls {
   Index current_;  ///< whose function runs
   Index claimed_;  ///< its start is committed already
   bool is_resend_ = false;
+  bool was_uncaught_ = false;  ///< the unknown result of the current call has ended an earlier attempt
   std::map<std::size_t, std::exception_ptr> errors_;
   std::set<std::size_t> replayed_;
   std::exception_ptr stop_;

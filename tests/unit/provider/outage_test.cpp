@@ -195,6 +195,28 @@ TEST_F(CaughtOutage, OneStepGoesOnWhileAnotherWaitsForTheSameProvider) {
   EXPECT_EQ(shop.count<OrderCompleted>(), 10);
 }
 
+TEST_F(CaughtOutage, AnUncaughtCallOfAStepThatCatchesOthersWaitsBehindTheProbes) {
+  payment.charging = [this](const OrderPlaced& order, Step& step) {
+    if (order.item() == "book")
+      send<quadrille::Unknown>(step);
+    else
+      mail.post(step, "/invoices");
+    return charged_as(order);
+  };
+  place(30);
+  place(10, "lamp");
+  shop.world.advance(2min);
+  const auto before = server.requests().size();
+  shop.world.advance(1min);
+  EXPECT_LE(server.requests().size() - before, 5U) << "only probes";
+  EXPECT_EQ(shop.away().at("mail").waiting, 10U);
+  place(5);
+  EXPECT_EQ(shop.count<OrderCompleted>(), 35);
+  server.answer_with(MockProvider::reply(200));
+  shop.world.advance(1min);
+  EXPECT_EQ(shop.count<OrderCancelled>(), 10);
+}
+
 TEST(OutageRamp, DoublesTheCallsEachSecondAfterTheReturn) {
   quadrille::runtime::Outages outages;
   const quadrille::TimePoint start(24h);
