@@ -18,7 +18,7 @@ namespace quadrille::contract {
 [[nodiscard]] std::string fingerprint(const google::protobuf::ServiceDescriptor& service);
 
 /// The fingerprint that the same contract had up to 0.4.0. It differs for an orchestrator, whose events contain the
-/// framework's SagaProgress, which has gained a field since.
+/// framework's SagaProgress, which has gained a field since. Defined in framework/compat.
 [[nodiscard]] std::string legacy_fingerprint(const google::protobuf::ServiceDescriptor& service);
 
 /// The canonical text of one message and of every type that it contains.
