@@ -68,7 +68,8 @@ struct PostClient::Tls {
 /// Runs asynchronous operations one after another, so that each can be given up.
 class PostClient::Connection {
  public:
-  Connection(const Url& url, const TlsFiles& files, const Expired& expired) {
+  Connection(const Url& url, const TlsFiles& files, std::size_t max_body, const Expired& expired)
+      : max_body_(max_body) {
     asio::async_connect(socket_, tcp::resolver(context_).resolve(url.host, url.port), Handler{error_});
     wait(expired);
     socket_.set_option(tcp::no_delay(true));
@@ -93,13 +94,12 @@ class PostClient::Connection {
 
   template <class Stream>
   Reply round_trip(Stream& stream, const Post& request, const Expired& expired) {
-    constexpr std::uint64_t max_body = 4U << 20U;
     constexpr std::size_t max_buffered = 64U << 10U;  // Beast has no limit for trailers and chunk lines
     wire::async_write(stream, request, Handler{error_});
     wait(expired);
     for (boost::beast::flat_buffer buffer(max_buffered);;) {
       wire::response_parser<wire::string_body> parser;
-      parser.body_limit(max_body);
+      parser.body_limit(max_body_);
       wire::async_read_header(stream, buffer, parser, Handler{error_});
       wait(expired, wire::error::body_limit);
       if (!error_ && !parser.is_done()) {
@@ -126,6 +126,7 @@ class PostClient::Connection {
     if (error_ && error_ != tolerated) throw std::runtime_error(error_.message());
   }
 
+  std::size_t max_body_;
   std::optional<Tls> credentials_;
   asio::io_context context_;
   tcp::socket socket_{context_};
@@ -161,16 +162,17 @@ std::optional<Url> Url::parse(const std::string& text) {
   return url;
 }
 
-PostClient::PostClient(Url url, const TlsFiles& files) : url_(std::move(url)), files_(files) {
+PostClient::PostClient(Url url, const TlsFiles& files, std::size_t max_body_bytes)
+    : url_(std::move(url)), files_(files), max_body_bytes_(max_body_bytes) {
   if (url_.tls) static_cast<void>(Tls(files));
 }
 
 PostClient::~PostClient() = default;
 
-PostClient::Reply PostClient::post(const std::map<std::string, std::string>& headers, const std::string& body,
-                                   const Expired& expired) {
+PostClient::Reply PostClient::send(const std::string& method, const std::map<std::string, std::string>& headers,
+                                   const std::string& body, const Expired& expired) {
   constexpr unsigned http_1_1 = 11;
-  Post request(wire::verb::post, url_.path + url_.query, http_1_1, body);
+  Post request(wire::string_to_verb(method), url_.path + url_.query, http_1_1, body);
   request.set(wire::field::host, url_.authority);
   for (const auto& [name, value] : headers) request.set(name, value);
   request.prepare_payload();
@@ -184,7 +186,7 @@ PostClient::Reply PostClient::post(const std::map<std::string, std::string>& hea
   } catch (const std::runtime_error&) {
     if (expired()) throw;  // otherwise the server has probably closed the idle connection
   }
-  return exchange_on(std::make_unique<Connection>(url_, files_, expired));
+  return exchange_on(std::make_unique<Connection>(url_, files_, max_body_bytes_, expired));
 }
 
 // Beast's deflate keeps zlib out of the libraries that a participant links.

@@ -28,24 +28,28 @@ struct TlsFiles {
   std::string key;
 };
 
-/// Posts to one URL, and keeps its connection open between requests. Used by one thread at a time.
+/// Sends requests to one URL, and keeps its connection open between requests. Used by one thread at a time.
 class PostClient {
  public:
   struct Reply {
     unsigned status = 0;
     std::chrono::seconds retry_after{0};
-    std::string body;  ///< empty if it exceeds 4 MiB
+    std::string body;  ///< empty if it exceeds the limit
   };
 
   /// Does not connect yet. Throws std::runtime_error if an HTTPS URL has files that cannot be loaded.
-  PostClient(Url url, const TlsFiles& files);
+  PostClient(Url url, const TlsFiles& files, std::size_t max_body_bytes = 4U << 20U);
   ~PostClient();
   PostClient(const PostClient&) = delete;
   PostClient& operator=(const PostClient&) = delete;
 
   /// Throws std::runtime_error if the request fails, or `expired` becomes true first.
   [[nodiscard]] Reply post(const std::map<std::string, std::string>& headers, const std::string& body,
-                           const std::function<bool()>& expired);
+                           const std::function<bool()>& expired) {
+    return send("POST", headers, body, expired);
+  }
+  [[nodiscard]] Reply send(const std::string& method, const std::map<std::string, std::string>& headers,
+                           const std::string& body, const std::function<bool()>& expired);
 
  private:
   class Connection;
@@ -53,6 +57,7 @@ class PostClient {
 
   Url url_;
   TlsFiles files_;  ///< read for each connection
+  std::size_t max_body_bytes_;
   std::unique_ptr<Connection> connection_;
 };
 

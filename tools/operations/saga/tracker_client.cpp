@@ -2,9 +2,8 @@
 
 #include "core/percent_encoding.hpp"
 #include "core/text_file.hpp"
+#include "http/http_client.hpp"
 #include "http/http_server.hpp"
-
-#include <httplib.h>
 
 #include <sstream>
 #include <stdexcept>
@@ -20,24 +19,10 @@ std::string origin_of(const std::string& url) {
   return url.substr(0, url.find('/', scheme == std::string::npos ? 0 : scheme + 3));
 }
 
-std::string path_below(const std::string& url, const std::string& path) {
-  return url.substr(origin_of(url).size()) + path;
-}
-
 /// Drops the fragment and the trailing slash of an address that was copied from the console.
 std::string base_url(std::string url) {
   url = url.substr(0, url.find_first_of("?#"));
   return url.substr(0, url.find_last_not_of('/') + 1);
-}
-
-httplib::Client client_for(const std::string& url, const std::string& token, const std::string& tls_ca) {
-  httplib::Client client(origin_of(url));
-  if (!client.is_valid()) throw std::runtime_error("--tracker: '" + url + "' is not like http://127.0.0.1:8080");
-  client.set_connection_timeout(5);
-  client.set_read_timeout(30);
-  if (!tls_ca.empty()) client.set_ca_cert_path(tls_ca);
-  if (!token.empty()) client.set_bearer_token_auth(token);
-  return client;
 }
 
 /// Nothing that was to be secret goes where others can read it.
@@ -53,19 +38,18 @@ void refuse_plain_text(const std::string& url, const std::string& token, const s
                              "https://, or leave the token out");
 }
 
-Json read(const httplib::Result& answer, const std::string& url, const std::string& path) {
-  if (!answer)
-    throw std::runtime_error("the tracker at " + url + " does not respond (" + httplib::to_string(answer.error()) +
-                             "); start quadrille-tracker, or name another by --tracker");
-  auto body = Json::parse(answer->body, nullptr, false);
-  if (answer->status / 100 == 2 && !body.is_discarded()) return body;
+Json read(const http::PostClient::Reply& answer, const std::string& url, const std::string& path) {
+  auto body = Json::parse(answer.body, nullptr, false);
+  if (answer.status / 100 == 2 && !body.is_discarded()) return body;
+  if (answer.status / 100 == 2)
+    throw std::runtime_error("the answer of " + url + " to " + path +
+                             " is not JSON or exceeds 256 MiB; check --tracker");
   const std::string title = body.is_object() ? body.value("title", "") : "";
   const std::string detail = body.is_object() ? body.value("detail", "") : "";
-  const auto why = title.empty()
-                       ? "the tracker at " + url + " answers " + std::to_string(answer->status) + " to " + path
-                       : title + ": " + detail;
-  constexpr int not_found = 404;
-  if (answer->status == not_found) throw NotThere(why);
+  const auto why = title.empty() ? "the tracker at " + url + " answers " + std::to_string(answer.status) + " to " + path
+                                 : title + ": " + detail;
+  constexpr unsigned not_found = 404;
+  if (answer.status == not_found) throw NotThere(why);
   throw std::runtime_error(why);
 }
 
@@ -88,15 +72,31 @@ TrackerClient::TrackerClient(const std::string& url, std::string token, const st
   refuse_plain_text(origin_of(url_), token_, tls_ca_);
 }
 
-Json TrackerClient::get(const std::string& path, const Query& query) const {
-  auto client = client_for(url_, token_, tls_ca_);
-  return read(client.Get(path_below(url_, path), httplib::Params(query.begin(), query.end()), httplib::Headers{}), url_,
-              path);
-}
+Json TrackerClient::get(const std::string& path, const Query& query) const { return send("GET", path, query, ""); }
 
 Json TrackerClient::post(const std::string& path, const Json& body) const {
-  auto client = client_for(url_, token_, tls_ca_);
-  return read(client.Post(path_below(url_, path), body.dump(), "application/json"), url_, path);
+  return send("POST", path, {}, body.dump());
+}
+
+Json TrackerClient::send(const std::string& method, const std::string& path, const Query& query,
+                         const std::string& body) const {
+  constexpr std::size_t max_answer_bytes = 256U << 20U;
+  auto url = http::Url::parse((url_.find("://") == std::string::npos ? "http://" : "") + url_ + path);
+  if (!url) throw std::runtime_error("--tracker: '" + url_ + "' is not like http://127.0.0.1:8080");
+  for (const auto& [name, value] : query) url->query += (url->query.empty() ? "?" : "&") + name + "=" + segment(value);
+  std::map<std::string, std::string> headers{{"User-Agent", "quadrille"}};
+  if (!body.empty()) headers["Content-Type"] = "application/json";
+  if (!token_.empty()) headers["Authorization"] = "Bearer " + token_;
+  http::PostClient client(*url, {tls_ca_, "", ""}, max_answer_bytes);
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(35);
+  http::PostClient::Reply answer;
+  try {
+    answer = client.send(method, headers, body, [&] { return std::chrono::steady_clock::now() > deadline; });
+  } catch (const std::runtime_error& error) {
+    throw std::runtime_error("the tracker at " + url_ + " does not respond (" + error.what() +
+                             "); start quadrille-tracker, or name another by --tracker");
+  }
+  return read(answer, url_, path);
 }
 
 }  // namespace quadrille::saga

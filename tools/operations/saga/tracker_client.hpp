@@ -32,6 +32,9 @@ class TrackerClient {
   [[nodiscard]] Json post(const std::string& path, const Json& body) const;
 
  private:
+  [[nodiscard]] Json send(const std::string& method, const std::string& path, const Query& query,
+                          const std::string& body) const;
+
   std::string url_;
   std::string token_;
   std::string tls_ca_;
