@@ -2,6 +2,7 @@
 
 #include "app/compose.hpp"
 #include "contract/declared.hpp"
+#include "core/contained.hpp"
 #include "core/strict_json.hpp"
 #include "postgres/postgres_store.hpp"
 #include "runtime/commands/saga_result.hpp"
@@ -134,11 +135,8 @@ void Runtime::start() {
     sigemptyset(&signals);
     for (const int number : {SIGPIPE, SIGINT, SIGTERM}) sigaddset(&signals, number);
     pthread_sigmask(SIG_BLOCK, &signals, nullptr);
-    try {
-      app::serve(self.participant, self.edge, self.settings, self.log, self);
-    } catch (const std::exception& error) {
-      self.stop_because(error.what());
-    }
+    run_contained([&] { app::serve(self.participant, self.edge, self.settings, self.log, self); },
+                  [&](const std::string& reason) { self.stop_because(reason); });
   });
   self.changed.wait(lock, [&] { return self.loops != nullptr || self.stopping; });
   if (self.stopping) throw Error(Disposition::stop, self.failure);

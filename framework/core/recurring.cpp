@@ -1,5 +1,7 @@
 #include "core/recurring.hpp"
 
+#include "core/contained.hpp"
+
 #include <algorithm>
 #include <condition_variable>
 #include <csignal>
@@ -121,7 +123,8 @@ class Recurring::Pool {
     if (--idle_ == 0) grow();
     spare_.notify_one();
     lock.unlock();
-    const auto pause = task.task_();
+    std::optional<Pause> pause = pause_after_exception;
+    run_contained([&] { pause = task.task_(); });
     lock.lock();
     if (pause)
       task.due_ = std::min(task.due_, Steady::now() + *pause);

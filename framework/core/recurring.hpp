@@ -14,7 +14,7 @@ class Recurring {
  public:
   using Pause = std::chrono::milliseconds;
   static constexpr Pause until_woken = std::chrono::hours(24);
-  /// Returns the pause before its next run, or nothing after its last. It must not throw.
+  /// Returns the pause before its next run, or nothing after its last. If it throws, it runs again.
   using Task = std::function<std::optional<Pause>()>;
 
   Recurring() = default;

@@ -1,5 +1,6 @@
 #include "http/http_server.hpp"
 
+#include "core/contained.hpp"
 #include "core/reloaded.hpp"
 #include "http/connection.hpp"
 #include "quadrille/error.hpp"
@@ -77,12 +78,10 @@ struct HttpServer::Impl {
   }
 
   /// An exception destroys the handler that it leaves, and with it the connection that this handler has kept alive.
-  void contain_errors(const std::function<void()>& work) const try {
-    work();
-  } catch (const std::exception& error) {
-    on_error(std::string("an HTTP connection was closed after an error: ") + error.what());
-  } catch (...) {
-    on_error("an HTTP connection was closed after an exception of an unknown type");
+  void contain_errors(const std::function<void()>& work) const {
+    run_contained(work, [this](const std::string& reason) {
+      on_error("an HTTP connection was closed after an error: " + reason);
+    });
   }
 
   void accept() {

@@ -1,6 +1,7 @@
 #include "telemetry/span_exporter.hpp"
 
 #include "core/backoff.hpp"
+#include "core/contained.hpp"
 #include "telemetry/otlp_encoding.hpp"
 
 #include <algorithm>
@@ -20,7 +21,10 @@ std::string with_detail(const std::string& text, const std::string& detail) {
 }  // namespace
 
 SpanExporter::SpanExporter(ExportSettings settings, Send send, Warn warn)
-    : settings_(std::move(settings)), send_(std::move(send)), warn_(std::move(warn)), thread_([this] { run(); }) {}
+    : settings_(std::move(settings)),
+      send_(std::move(send)),
+      warn_(std::move(warn)),
+      thread_(contained_thread([this](const std::stop_token&) { run(); }, warn_)) {}
 
 SpanExporter::~SpanExporter() {
   {
@@ -28,6 +32,7 @@ SpanExporter::~SpanExporter() {
     stop_by_ = steady_clock::now() + shutdown_time;
   }
   changed_.notify_one();
+  thread_.request_stop();
   thread_.join();
 }
 

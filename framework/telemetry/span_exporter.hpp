@@ -101,7 +101,7 @@ class SpanExporter {
   Instant backoff_until_;
   Instant throttled_until_;
   Instant next_report_;
-  std::thread thread_;
+  std::jthread thread_;
 };
 
 }  // namespace quadrille::telemetry

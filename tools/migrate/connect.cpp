@@ -1,5 +1,6 @@
 #include "migrate/connect.hpp"
 
+#include "core/contained.hpp"
 #include "postgres/answer_deadline.hpp"
 
 #include <condition_variable>
@@ -23,8 +24,9 @@ bool has_received_within(int socket, std::chrono::milliseconds time) {
 
 Connection::Connection(const std::string& conninfo, std::chrono::milliseconds silence) : connection_(conninfo) {
   // libpq may close its own descriptor at any time.
-  watch_ = std::jthread([conninfo, silence, process = connection_.backendpid(),
-                         socket = ::fcntl(connection_.sock(), F_DUPFD_CLOEXEC, 0)](const std::stop_token& stopping) {
+  watch_ = contained_thread([conninfo, silence, process = connection_.backendpid(),
+                             socket =
+                                 ::fcntl(connection_.sock(), F_DUPFD_CLOEXEC, 0)](const std::stop_token& stopping) {
     const postgres::AnswerDeadline deadline(conninfo, silence);
     std::mutex mutex;
     std::condition_variable_any timer;

@@ -1,6 +1,7 @@
 #include "postgres/replication/tail.hpp"
 
 #include "core/backoff.hpp"
+#include "core/contained.hpp"
 #include "postgres/replication/event_rows.hpp"
 #include "postgres/replication/frame.hpp"
 #include "postgres/replication/names.hpp"
@@ -73,7 +74,12 @@ Tail::Tail(Slot& slot, Settings settings, std::function<void()> more)
 Tail::~Tail() { stop(); }
 
 void Tail::start() {
-  if (!thread_.joinable()) thread_ = std::jthread([this](const std::stop_token& stopping) { run(stopping); });
+  if (!thread_.joinable())
+    thread_ = contained_thread([this](const std::stop_token& stopping) { run(stopping); },
+                               [this](const std::string& reason) {
+                                 end_session();
+                                 complain(reason);
+                               });
 }
 
 void Tail::stop() {

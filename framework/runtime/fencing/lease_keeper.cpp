@@ -1,5 +1,6 @@
 #include "runtime/fencing/lease_keeper.hpp"
 
+#include "core/contained.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/common/fault_point.hpp"
 
@@ -19,7 +20,8 @@ LeaseKeeper::LeaseKeeper(Store& store, const telemetry::Log& log, std::string ow
       instruments_(instruments),
       clock_(clock) {
   if (drive == Drive::threads)
-    thread_ = std::jthread([this](std::stop_token stopping) { renew_until_stopped(std::move(stopping)); });
+    thread_ = contained_thread([this](const std::stop_token& stopping) { renew_until_stopped(stopping); },
+                               [this](const std::string& reason) { log_.error("cannot renew leases: " + reason); });
 }
 
 LeaseKeeper::~LeaseKeeper() {

@@ -1,5 +1,6 @@
 #include "runtime/outbox/relay.hpp"
 
+#include "core/contained.hpp"
 #include "core/envelope.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/common/fault_point.hpp"
@@ -39,8 +40,9 @@ Relay::Relay(Store& store, OutboxSource& source, Broker& broker, const LeaseKeep
   source_.on_more([this] { ring(); });
   if (settings_.drive == Drive::steps) return;
   if (settings_.exporter != nullptr) exports_.start([this] { return run_exports(); });
-  worker_ = std::jthread([this](const std::stop_token& stopping) { run(stopping); });
-  listener_ = std::jthread([this](const std::stop_token& stopping) { listen(stopping); });
+  const auto report = [this](const std::string& reason) { log_.error("relay: " + reason); };
+  worker_ = contained_thread([this](const std::stop_token& stopping) { run(stopping); }, report);
+  listener_ = contained_thread([this](const std::stop_token& stopping) { listen(stopping); }, report);
 }
 
 Relay::~Relay() {

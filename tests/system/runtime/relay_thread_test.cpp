@@ -42,6 +42,18 @@ TEST_F(RelayThread, SendsWhatCommitsWhileTheBrokerDoesNotTakeAnother) {
   EXPECT_TRUE(eventually([&] { return broker_.sent().back() == "thing-b@1" && left() == 1; }));
 }
 
+TEST_F(RelayThread, GoesOnAfterAnUnexpectedException) {
+  std::atomic<int> publications = 0;
+  broker_.answer = [&](const Message&) {
+    if (publications++ == 0) throw std::bad_alloc();
+    return Published::stored;
+  };
+  record("a", 2);
+  const Instance instance(*this, "one");
+  EXPECT_TRUE(eventually([&] { return left() == 0; }));
+  EXPECT_GE(publications, 3);
+}
+
 TEST_F(RelayThread, LeavesTheWorkToTheOneWithTheLeaseAndTakesOverWhenItGoes) {
   auto first = std::make_unique<Instance>(*this, "one");
   ASSERT_TRUE(eventually([&] { return first->leases.held(runtime::Relay::lease_name).has_value(); }));

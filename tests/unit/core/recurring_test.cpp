@@ -7,6 +7,7 @@
 #include <future>
 #include <latch>
 #include <thread>
+#include <utility>
 
 namespace quadrille {
 namespace {
@@ -25,6 +26,18 @@ TEST(Recurring, TasksThatBlockDelayNoOther) {
   all_run.arrive_and_wait();
   for (auto& task : tasks) task.stop();
   EXPECT_EQ(runs, count) << "stop() waits for a run";
+}
+
+TEST(Recurring, TaskThatThrowsRunsAgain) {
+  std::latch runs(2);
+  bool has_thrown = false;
+  Recurring task;
+  task.start([&] {
+    runs.count_down();
+    if (!std::exchange(has_thrown, true)) throw std::bad_alloc();
+    return std::nullopt;
+  });
+  runs.wait();
 }
 
 TEST(Recurring, NoWakeIsLostAndRunsDoNotOverlap) {

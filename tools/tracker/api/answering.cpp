@@ -1,5 +1,6 @@
 #include "tracker/api/answering.hpp"
 
+#include "core/contained.hpp"
 #include "core/timestamp.hpp"
 #include "core/utf8.hpp"
 #include "quadrille/error.hpp"
@@ -40,7 +41,7 @@ control::v1::SagaPart part_of(const Standing& standing) {
 
 Answering::Answering(const Engine& engine, View& view, ControlClient& control, const Clock& clock)
     : engine_(engine), view_(view), control_(control), clock_(clock), started_at_(clock.now()) {
-  beginning_ = std::jthread([this](const std::stop_token& stopping) { begin(stopping); });
+  beginning_ = contained_thread([this](const std::stop_token& stopping) { begin(stopping); });
 }
 
 void Answering::begin(const std::stop_token& stopping) {

@@ -1,5 +1,6 @@
 #include "tracker/projection/engine.hpp"
 
+#include "core/contained.hpp"
 #include "core/envelope.hpp"
 #include "core/redact.hpp"
 #include "core/utf8.hpp"
@@ -31,7 +32,7 @@ bool database_responds(postgres::Pool& pool) {
 
 Engine::Engine(EngineSettings settings, const Clock& clock, const telemetry::Log& log)
     : settings_(std::move(settings)), clock_(clock), log_(log), pool_(settings_.database) {
-  worker_ = std::jthread([this](const std::stop_token& stopping) { run(stopping); });
+  worker_ = contained_thread([this](const std::stop_token& stopping) { run(stopping); });
 }
 
 Engine::~Engine() { worker_.request_stop(); }
