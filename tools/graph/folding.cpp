@@ -93,8 +93,8 @@ Drawing folded(const checker::Graph& graph, const checker::SagaView& saga, const
       const auto box = graph.conducts(target) ? drawing.nodes.begin()
                                               : std::ranges::find(drawing.nodes, graph.label(target), &Node::id);
       if (box == drawing.nodes.end()) continue;
-      if (origins.contains(mark.id) && origins.at(mark.id).role == Generated::Role::notice)
-        add_remark(*box, "may wait");
+      if (const auto origin = origins.find(mark.id); origin != origins.end())
+        add_remark(*box, origin->second.role == Generated::Role::notice ? "may wait" : "may withdraw if pending");
       drawing.edges.push_back({mark.id, box->id, {}});
     }
     drawing.nodes.push_back(std::move(mark));

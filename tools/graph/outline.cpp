@@ -20,6 +20,8 @@ class Outline {
     text_ = "saga " + saga_.name + "\n\n";
     happy_path();
     for (const auto node : saga_.nodes)
+      if (steps_ == Steps::written && graph_.is_step(node) && !is_folded(node)) pending(node);
+    for (const auto node : saga_.nodes)
       if (!graph_.is_step(node) && graph_.event(node).failure) failure(node);
     for (const auto node : saga_.nodes)
       if (graph_.is_step(node) && graph_.step(node).start == contract::Start::timer && !is_folded(node)) timer(node);
@@ -90,6 +92,14 @@ class Outline {
     return graph_.path(
         from, [&](Graph::Node node) { return saga_.is_end(node); },
         [&](Graph::Node node) { return !saga_.nodes.contains(node); });
+  }
+
+  void pending(Graph::Node step) {
+    if (graph_.step(step).pending.empty()) return;
+    const auto event = graph_.event_node(graph_.step(step).pending);
+    tell(step, event);
+    text_ += "\n  if " + graph_.label(step) + " emits " + graph_.event(event).short_name +
+             ":\n    it waits for its webhook; a cancellation of the saga may withdraw it\n";
   }
 
   void failure(Graph::Node event) {

@@ -86,7 +86,9 @@ class CardConsole : public ::testing::Test {
   /// `marked` selects a part of the diagram.
   void expect_first_screen(const std::string& name, const std::string& key, const std::string& summary,
                            const std::string& step, const std::string& marked) {
-    const auto id = match(await_output({"saga", "show", key, "--format", "table"}, summary), "purchase (\\S+) is ");
+    const auto shown = await_output({"saga", "show", key, "--format", "table"}, summary);
+    EXPECT_THAT(shown, testing::Not(testing::ContainsRegex("failed with|timer order.Expire at")));
+    const auto id = match(shown, "purchase (\\S+) is ");
     await_output({"where", key}, summary);
     for (const auto& [width, height] : {std::pair{1440, 900}, {1280, 720}}) {
       browser_.open("about:blank");
@@ -136,6 +138,12 @@ TEST_F(CardConsole, ExplainsAWaitingACancelledALateRefundedAndAStuckSaga) {
   post("BANK_URL", "/charges/ch_1/pay", nlohmann::json::object());
   expect_first_screen("late", "17", cancelled + "A late PaymentCharged was undone. Nothing is owed.",
                       "shipping.AcceptCancel", mark);
+
+  const auto traffic = folder_.path() / "traffic.svg";
+  await_output({"conform", "contracts", "--graph", traffic}, "");
+  EXPECT_THAT(content(traffic), testing::AllOf(testing::HasSubstr("on CancelOrder"), testing::HasSubstr("1 times")));
+  if (const char* folder = std::getenv("QUADRILLE_SCREENSHOTS"))
+    std::filesystem::copy(traffic, folder, std::filesystem::copy_options::overwrite_existing);
 
   pqxx::connection payment(variable("PAYMENT_DATABASE") +
                            " user=postgres password=" + content(project_ / ".dev/postgres/password"));

@@ -29,6 +29,8 @@ TEST_F(WrittenSaga, FormatsForPeopleNameTheOptionsAndNoGeneratedStep) {
   const auto svg = card("svg").output;
   EXPECT_EQ(occurrences(svg, "class=\"node ") - occurrences(svg, "class=\"node inlet"), 8) << "six steps and two ends";
   EXPECT_THAT(svg, HasSubstr(">late PaymentCharged<"));
+  EXPECT_THAT(svg, HasSubstr("may withdraw"));
+  EXPECT_THAT(card("text").output, testing::ContainsRegex("emits PaymentPending.*may withdraw.*emits PaymentDeclined"));
 }
 
 TEST_F(WrittenSaga, TheSagaViewAndTheFormatsForProgramsKeepEveryStep) {

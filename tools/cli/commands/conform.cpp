@@ -42,9 +42,10 @@ void draw(const ConformOptions& options, const checker::Graph& graph, const std:
   if (saga == sagas.end()) throw std::runtime_error("--saga " + options.saga + ": no contract declares it");
   if (options.saga.empty() && sagas.size() > 1)
     std::cerr << "warning: drawing saga " << terminal::printable(saga->name) << "; choose another with --saga\n";
-  const auto drawing = conform::overlay(graph, *saga, report);
   const auto read = inputs(options.traffic, options.contracts.paths);
   const auto extension = options.graph.extension();
+  const auto drawing =
+      conform::overlay(graph, *saga, report, extension == ".dot" ? graph::Steps::expanded : graph::Steps::written);
   if (extension == ".svg")
     write_output(options.graph, graph::as_svg(drawing), read);
   else if (extension == ".dot")

@@ -93,7 +93,7 @@ int show_one(const SagaOptions& options) {
   return terminal::show(options.watch, [&]() -> terminal::Look {
     auto told = client.get("/api/sagas/" + saga::TrackerClient::segment(id), query);
     add_calls_if_stuck(client, id, told);
-    return {terminal::as_table(options.format) ? summary_line(client, id) + saga::saga_text(told, SystemClock().now())
+    return {terminal::as_table(options.format) ? saga::saga_text(told, SystemClock().now(), summary_line(client, id))
                                                : terminal::printable_json(told.dump(2)) + "\n"};
   });
 }

@@ -44,7 +44,8 @@ std::string about(const Json& saga, TimePoint now) {
   return saga["failure"].is_object() ? text_of(saga["failure"], "event") : "";
 }
 
-void add_part(std::string& text, const Json& part, TimePoint now) {
+/// A summary knows better why a saga has failed, and when a timer is due whose time a setting or a step has changed.
+void add_part(std::string& text, const Json& part, TimePoint now, bool has_summary) {
   text += text_of(part, "saga") + " " + text_of(part, "saga_id") + " is " + text_of(part, "state") +
           (part.value("resolved", false) ? " (resolved by an operator)" : "") + "\n";
   text += "  key " + text_of(part, "key") + ", started " + text_of(part, "started_at") + " (" +
@@ -69,12 +70,15 @@ void add_part(std::string& text, const Json& part, TimePoint now) {
     text += "  waits for " + text_of(waiting, "step") + " since " + age_of(waiting, "since", now) + "\n";
   if (!part["waiting"].empty() && part["stuck"].empty())
     text += "    if a step is failing, this shows its error: quadrille where " + text_of(part, "saga_id") + "\n";
-  if (part["failure"].is_object())
+  if (part["failure"].is_object() && !has_summary)
     text +=
         "  failed with " + text_of(part["failure"], "event") + " of " + text_of(part["failure"], "participant") + "\n";
   if (!part["remaining"].empty()) text += "  may still run: " + joined(part["remaining"]) + "\n";
   for (const auto& timer : part["timers"])
-    text += "  timer " + text_of(timer, "step") + " at " + text_of(timer, "due_at") + "\n";
+    text += "  timer " + text_of(timer, "step") +
+            (has_summary ? " is set; `quadrille where` shows its time"
+                         : " at " + text_of(timer, "due_at") + " by the contract") +
+            "\n";
   if (!part["ledger"].empty()) {
     std::vector<std::vector<std::string>> rows{{"  DONE", "EMITTED", "COMPENSATION", "UNDONE"}};
     for (const auto& line : part["ledger"])
@@ -109,9 +113,9 @@ std::string list_text(const Json& page, TimePoint now) {
   return text;
 }
 
-std::string saga_text(const Json& saga, TimePoint now) {
-  std::string text;
-  for (const auto& part : saga["parts"]) add_part(text, part, now);
+std::string saga_text(const Json& saga, TimePoint now, const std::string& summary) {
+  std::string text = summary;
+  for (const auto& part : saga["parts"]) add_part(text, part, now, !summary.empty());
   for (const auto& [list, state] : {std::pair{"unknown_calls", "may have been applied"},
                                     std::pair{"answered_calls", "is answered, but its step has not committed"}})
     for (const auto& call : saga.value(list, Json::array()))

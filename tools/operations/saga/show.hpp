@@ -13,6 +13,6 @@ namespace quadrille::saga {
 [[nodiscard]] std::string list_text(const nlohmann::ordered_json& page, TimePoint now);
 
 /// One saga in full: where it stands and why, what is owed, what may be done, what happened.
-[[nodiscard]] std::string saga_text(const nlohmann::ordered_json& saga, TimePoint now);
+[[nodiscard]] std::string saga_text(const nlohmann::ordered_json& saga, TimePoint now, const std::string& summary = "");
 
 }  // namespace quadrille::saga

@@ -1,6 +1,8 @@
 #include "replay/conform/overlay.hpp"
 
 #include "graph/declared_flow.hpp"
+#include "graph/folding.hpp"
+#include "history/generated_steps.hpp"
 
 #include <algorithm>
 #include <set>
@@ -23,20 +25,27 @@ EdgeUse emitted(const Report& report, const std::vector<graph::Emission>& emissi
   return sum;
 }
 
-/// The ids of the steps that were seen to say an event of this short name.
-std::set<std::string> senders_of(const Report& report, const Graph& graph, const std::string& event) {
+/// The ids of the steps that were seen to say an event of this short name. A generated step that is not drawn
+/// counts as the step that it belongs to.
+std::set<std::string> senders_of(const Report& report, const Graph& graph, const std::string& event,
+                                 const graph::Drawing& drawing) {
   std::set<std::string> steps;
-  for (const auto& [edge, use] : report.edges)
-    if (use.count > 0 && graph.event(edge[2]).short_name == event) steps.insert(graph.label(edge[1]));
+  for (const auto& [edge, use] : report.edges) {
+    if (use.count == 0 || graph.event(edge[2]).short_name != event) continue;
+    const auto origin = history::generated(graph, edge[1]);
+    const bool is_drawn = std::ranges::count(drawing.nodes, graph.label(edge[1]), &graph::Node::id) > 0;
+    steps.insert(graph.label(origin && !is_drawn ? origin->written : edge[1]));
+  }
   return steps;
 }
 
 }  // namespace
 
-graph::Drawing overlay(const Graph& graph, const checker::SagaView& saga, const Report& report) {
+graph::Drawing overlay(const Graph& graph, const checker::SagaView& saga, const Report& report, graph::Steps steps) {
   auto drawing = quadrille::graph::draw_declared_flow(graph, saga);
+  if (steps == graph::Steps::written) drawing = graph::folded(graph, saga, drawing);
   for (auto& edge : drawing.edges) {
-    if (edge.line == quadrille::graph::Line::timer) continue;
+    if (edge.events.empty() || (edge.line == graph::Line::timer && edge.folded.empty())) continue;
     const auto use = emitted(report, quadrille::graph::emissions(graph, edge));
     if (use.count == 0) {
       edge.line = quadrille::graph::Line::never;
@@ -55,7 +64,7 @@ graph::Drawing overlay(const Graph& graph, const checker::SagaView& saga, const 
     const auto participant = edge.substr(first + 4, second - first - 4) + " (undeclared)";
     if (std::ranges::find(drawing.nodes, participant, &quadrille::graph::Node::id) == drawing.nodes.end())
       drawing.nodes.push_back({participant, participant, "", quadrille::graph::Kind::outside});
-    for (const auto& sender : senders_of(report, graph, cause)) {
+    for (const auto& sender : senders_of(report, graph, cause, drawing)) {
       quadrille::graph::add_orchestrator_step(graph, saga, sender, drawing);
       if (std::ranges::count(drawing.nodes, sender, &quadrille::graph::Node::id) > 0)
         drawing.edges.push_back({sender,
