@@ -37,7 +37,8 @@ void call_provider(const std::string& name, const std::string& email, Step& step
 }
 
 struct Front final : steps::FrontWith<Addressee> {
-  Ordered order(const PlaceOrder& command, Step& step) override {
+  /// It takes its state, so that a key may start further sagas.
+  Ordered order(const PlaceOrder& command, Step& step, const Addressee& /*state*/) override {
     call_provider("Order", command.email(), step);
     if (command.note() == "decline") throw quadrille::Error(quadrille::Disposition::park, "declined");
     return quadrille::from<Ordered>(command);
