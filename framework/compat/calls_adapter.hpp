@@ -50,7 +50,7 @@ class CallsAdapter {
   void stop_for(std::vector<CallRecord> calls, const std::string& why) {
     for (auto& call : calls) {
       call.expires_at = run_.now + call_retention_without_end;
-      calls_.stop_ = std::make_exception_ptr(needs_operator(call, why));
+      calls_.stop_ = std::make_exception_ptr(NeedsSettlement(call, why));
       static_cast<void>(run_.database.start_call({.record = call, .reopens = true}));
     }
     if (calls_.stop_) std::rethrow_exception(calls_.stop_);

@@ -71,8 +71,8 @@ void CallsToReverse::step_emits(const contract::EventType& event) {
   const bool is_partial =
       goes_on ? has_caught || (wanted > 1 && made.size() > 1) : has_caught && std::cmp_less(made.size(), wanted);
   if (is_partial && wanted > 0 && !made.empty())
-    stop(needs_operator(*made.back(),
-                        "may be a reversal, but the step returns " + event.short_name + " without finishing"));
+    stop(NeedsSettlement(*made.back(),
+                         "may be a reversal, but the step returns " + event.short_name + " without finishing"));
   if (goes_on) {
     std::erase_if(run_.journal.handed_over, is_to_reverse);
   } else if (made.empty() && has_caught) {

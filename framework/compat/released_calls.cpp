@@ -116,7 +116,7 @@ ReleasedCalls::Index ReleasedCalls::closest_record(const Request& request) const
 ReleasedCalls::Index ReleasedCalls::match(const Request& request) {
   if (const auto own = find(true, [&](const auto& call) { return call.request == request; });
       own && displaced_.contains(records_[*own].request))
-    stop(needs_operator(records_[*own], "has lost its key, because the step makes its calls in another order"));
+    stop(NeedsSettlement(records_[*own], "has lost its key, because the step makes its calls in another order"));
   const auto found = closest_record(request);
   if (!found) return std::nullopt;
   const auto& record = records_[*found];
@@ -135,8 +135,8 @@ ReleasedCalls::Index ReleasedCalls::match(const Request& request) {
            (edited || (!call.is_confirmed() && (call.is_open() || !made_.empty())));
   });
   if (passed && (edited || !is_spent(record, request)))
-    stop(needs_operator(records_[*passed],
-                        "may have been applied, but an edit, a new state or a new answer changes it"));
+    stop(NeedsSettlement(records_[*passed],
+                         "may have been applied, but an edit, a new state or a new answer changes it"));
   replaced_.insert(record.name);  // a new call takes its place, because the provider may remember its key
   return std::nullopt;
 }

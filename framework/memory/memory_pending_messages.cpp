@@ -1,8 +1,5 @@
 #include "memory/memory_pending_messages.hpp"
 
-#include "ports/catching_up_reason.hpp"
-#include "ports/wait_name.hpp"
-
 #include <algorithm>
 
 namespace quadrille::memory {
@@ -15,10 +12,12 @@ bool is_hidden(const WaitingMessage& message, std::span<const std::string> react
 
 bool meets(const WaitingMessage& message, const PendingMessages::Filter& filter) {
   const auto& ids = filter.message_ids;
-  const auto saga = message.message.headers.find("ce-sagaid");
   return (filter.after.second.empty() || std::pair(message.first_failed_at, message.message_id) > filter.after) &&
          (ids.empty() || std::ranges::find(ids, message.message_id) != ids.end()) &&
-         (filter.saga_id.empty() || (saga != message.message.headers.end() && saga->second == filter.saga_id)) &&
+         (filter.saga_id.empty() || message.saga_id == filter.saga_id) &&
+         filter.kind.value_or(message.kind) == message.kind &&
+         filter.waits_for.value_or(message.waits_for) == message.waits_for &&
+         (!filter.needs_settlement || message.needs_settlement) &&
          message.reason.find(filter.reason) != std::string::npos &&
          filter.reason_class.value_or(message.reason_class) == message.reason_class && (!filter.stuck || message.stuck);
 }
@@ -43,7 +42,7 @@ void MemoryPendingMessages::put_waiting(std::string_view consumer, std::span<con
     if (auto& row = tables_.waiting.change()[{std::string(consumer), message.message_id}]; message.stuck || !row.stuck)
       row = message;
   for (const auto& item : messages) {
-    if (item.item.empty()) continue;
+    if (!item.has_own_queue()) continue;
     for (auto& [place, next] : tables_.waiting.change())
       if (place.first == consumer && next.stream == item.stream && next.version == item.version + 1 &&
           next.left_type.empty() && next.state == Waiting::behind)
@@ -57,9 +56,11 @@ bool MemoryPendingMessages::is_head(const std::string& consumer, const WaitingMe
   return std::ranges::none_of(*tables_.waiting, [&](const auto& row) {
     const auto& other = row.second;
     if (row.first.first != consumer || other.stream != message.stream || other.version >= message.version) return false;
-    if (!wait_name::is_one(other.item)) return !is_hidden(other, reacts) && (other.item.empty() || !may_join_items);
-    if (message.item.starts_with(wait_name::follows)) return wait_name::conflicts(message.item, other.item);
-    return message.item.empty() && !message.left_type.empty();
+    const auto passed = other.as_passed();
+    if (!passed.lets_others_pass())
+      return !is_hidden(other, reacts) && (other.kind != PendingKind::item || !may_join_items);
+    return message.kind == PendingKind::follower ? passed.holds_up(message.saga_id, message.aggregate)
+                                                 : message.is_kept();
   });
 }
 
@@ -78,9 +79,10 @@ std::vector<WaitingMessage> MemoryPendingMessages::take_due(std::string_view con
     if (std::ranges::count(skipped.steps, message.step) > 0 ||
         std::ranges::count(skipped.message_ids, message.message_id) > 0)
       continue;
-    const bool keeps_order = message.item.empty() || message.item.starts_with(wait_name::follows);
+    if (!message.is_kept() && std::ranges::count(skipped.steps_unless_kept, message.step) > 0) continue;
+    const bool keeps_order = message.kind != PendingKind::item && message.kind != PendingKind::aside;
     if (keeps_order && (is_hidden(message, reacts) || !is_head(name, message, reacts))) continue;
-    const bool is_left = !message.left_type.empty() && message.item.empty() && message.attempts == 0;
+    const bool is_left = message.is_kept() && message.attempts == 0;
     if (is_left || message.due_at <= now || (message.state == Waiting::gap && is_next(name, message)))
       due.push_back(message);
   }
@@ -115,15 +117,17 @@ std::vector<WaitingMessage> MemoryPendingMessages::untried(std::string_view cons
   std::ranges::stable_sort(all, {}, &WaitingMessage::version);
   std::vector<WaitingMessage> found;
   std::set<StreamName> blocked;
-  std::set<std::pair<std::string, StreamName>> seen;
+  std::set<std::tuple<std::string, std::string, StreamName>> seen;
   for (auto& message : all) {
-    if (wait_name::is_one(message.item) || (message.item.empty() && is_hidden(message, reacts))) continue;
-    const auto saga = message.message.headers["ce-sagaid"];
-    if (message.stuck || (message.attempts > 0 && message.reason.find(catching_up_reason) == std::string::npos))
+    if (message.as_passed().lets_others_pass() || (message.is_kept() && is_hidden(message, reacts))) continue;
+    const bool is_wanted = std::ranges::count(saga_ids, message.saga_id) > 0 ||
+                           std::ranges::count(keys, message.stream.key) > 0 ||
+                           std::ranges::count(keys, message.aggregate) > 0 ||
+                           (message.kind == PendingKind::notice && message.aggregate.empty());
+    const bool can_run = message.left_type.empty() ? !blocked.contains(message.stream) : !message.is_kept();
+    if (!message.is_untried())
       blocked.insert(message.stream);
-    else if ((message.left_type.empty() ? !blocked.contains(message.stream) : !message.item.empty()) &&
-             (std::ranges::count(saga_ids, saga) > 0 || std::ranges::count(keys, message.stream.key) > 0) &&
-             seen.emplace(saga, message.stream).second)
+    else if (is_wanted && can_run && seen.emplace(message.saga_id, message.aggregate, message.stream).second)
       found.push_back(std::move(message));
   }
   return found;
@@ -150,10 +154,11 @@ std::optional<WaitingMessage> MemoryPendingMessages::find_waiting(std::string_vi
   return row->second;
 }
 
-std::set<std::string> MemoryPendingMessages::passed_items(std::string_view consumer, const StreamName& stream) {
-  std::set<std::string> items;
+std::vector<PassedMessage> MemoryPendingMessages::passed_items(std::string_view consumer, const StreamName& stream) {
+  std::vector<PassedMessage> items;
   for (const auto& [place, message] : *tables_.waiting)
-    if (place.first == consumer && message.stream == stream && !message.left_type.empty()) items.insert(message.item);
+    if (place.first == consumer && message.stream == stream && !message.left_type.empty())
+      items.push_back(message.as_passed());
   return items;
 }
 

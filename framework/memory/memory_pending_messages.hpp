@@ -28,7 +28,7 @@ class MemoryPendingMessages final : public PendingMessages {
                                                            std::string_view message_id) override;
   [[nodiscard]] std::optional<std::uint64_t> oldest_waiting(std::string_view consumer,
                                                             const StreamName& stream) override;
-  [[nodiscard]] std::set<std::string> passed_items(std::string_view consumer, const StreamName& stream) override;
+  [[nodiscard]] std::vector<PassedMessage> passed_items(std::string_view consumer, const StreamName& stream) override;
   [[nodiscard]] std::vector<Count> count_waiting(std::string_view consumer, std::uint64_t most) override;
 
   /// No older one of its stream waits, of what this version `reacts` to.

@@ -26,9 +26,13 @@ class MemorySagaRecords final : public SagaRecords {
   [[nodiscard]] bool correlate(const std::string& field, const std::string& value, const std::string& key) override {
     return tables_.correlations.change().try_emplace({field, value}, key).first->second == key;
   }
-  [[nodiscard]] std::optional<std::string> correlated_key(const std::string& field, const std::string& value) override {
-    const auto row = tables_.correlations->find({field, value});
-    return row == tables_.correlations->end() ? std::nullopt : std::optional(row->second);
+  [[nodiscard]] std::map<std::string, std::string> correlated_keys(const std::string& field,
+                                                                   std::span<const std::string> values) override {
+    std::map<std::string, std::string> keys;
+    for (const auto& value : values)
+      if (const auto found = tables_.correlations->find({field, value}); found != tables_.correlations->end())
+        keys[value] = found->second;
+    return keys;
   }
 
  private:

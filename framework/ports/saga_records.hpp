@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstddef>
+#include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -29,8 +31,18 @@ class SagaRecords {
 
   /// Binds the value of a field to an aggregate. False if it is bound to another aggregate.
   [[nodiscard]] virtual bool correlate(const std::string& field, const std::string& value, const std::string& key) = 0;
-  [[nodiscard]] virtual std::optional<std::string> correlated_key(const std::string& field,
-                                                                  const std::string& value) = 0;
+  struct Correlation {
+    std::string field;
+    std::string value;
+    std::string key;
+    std::string error_if_taken{};  ///< empty if another aggregate may keep the value
+  };
+  /// The same for many. Throws VersionConflict for a value that must not be taken, at the commit at the latest.
+  virtual void correlate_last(std::span<const Correlation> correlations);
+  /// The aggregates of those values that are bound, by value.
+  [[nodiscard]] virtual std::map<std::string, std::string> correlated_keys(const std::string& field,
+                                                                           std::span<const std::string> values) = 0;
+  [[nodiscard]] std::optional<std::string> correlated_key(const std::string& field, const std::string& value);
 };
 
 }  // namespace quadrille

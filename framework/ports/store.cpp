@@ -48,6 +48,28 @@ void KeyLocks::end_or_fail(std::span<const Attempt> attempts) {
   end(attempts);
 }
 
+void PendingMessages::wake_notices(std::string_view consumer, const std::map<StreamName, std::string>& aggregates) {
+  for (const auto& [stream, aggregate] : aggregates)
+    for (auto& notice : following(consumer, {{stream, 0}}, SIZE_MAX)) {
+      if (notice.attempts > 0 || notice.stuck) continue;
+      notice.due_at = notice.first_failed_at;
+      notice.reason = "waits for its turn";
+      notice.waits_for = WaitsFor::turn;
+      notice.aggregate = aggregate;
+      put_waiting(consumer, std::span(&notice, 1));
+    }
+}
+
+void SagaRecords::correlate_last(std::span<const Correlation> correlations) {
+  for (const auto& one : correlations)
+    if (!correlate(one.field, one.value, one.key) && !one.error_if_taken.empty()) throw VersionConflict(one.key);
+}
+
+std::optional<std::string> SagaRecords::correlated_key(const std::string& field, const std::string& value) {
+  const auto keys = correlated_keys(field, std::span(&value, 1));
+  return keys.empty() ? std::nullopt : std::optional(keys.begin()->second);
+}
+
 BatchStart Transaction::start_batch(const BatchStart::Question& question) {
   BatchStart start{.leases_held = leases().verify(question.leases, question.owner)};
   if (!start.leases_held) return start;
@@ -56,6 +78,11 @@ BatchStart Transaction::start_batch(const BatchStart::Question& question) {
   start.waiting = pending().waiting_streams(question.consumer, question.heard, question.reacts);
   start.histories = events().load_rest(question.aggregates, question.shape);
   start.calls = calls().of_jobs(question.keys_of_calls, question.commands);
+  start.timers = deadlines().find(question.timers);
+  start.responses = idempotency().find(question.requests);
+  for (const auto& name : question.pending) start.pending[name] = pending().find_waiting(name.first, name.second);
+  start.first_pages = events().load_page(question.whole_streams, {});
+  start.oldest_notices = pending().waiting_streams(question.notice_queue, question.notice_streams);
   return start;
 }
 

@@ -39,6 +39,9 @@ namespace quadrille {
 /// One row of a query by step.sql(); absent for SQL NULL.
 using SqlRow = std::vector<std::optional<std::string>>;
 
+/// The consumer name and the id of a pending message.
+using PendingName = std::pair<std::string, std::string>;
+
 /// What a batch of deliveries has to know before its steps can run.
 struct BatchStart {
   struct Question {
@@ -52,6 +55,12 @@ struct BatchStart {
     std::span<const std::string> reacts{};   ///< to which types of events this version does
     std::span<const std::string> keys_of_calls{};
     std::span<const std::string> commands{};
+    std::span<const std::string> timers{};  ///< to lock
+    std::span<const IdempotencyKeys::Name> requests{};
+    std::span<const PendingName> pending{};       ///< to lock, in this order
+    std::span<const StreamRest> whole_streams{};  ///< to load without snapshots
+    std::string_view notice_queue{};
+    std::span<const StreamName> notice_streams{};
   };
   bool leases_held = false;  ///< false: the rest is of no use
   std::vector<bool> claimed{};
@@ -59,6 +68,11 @@ struct BatchStart {
   std::map<StreamName, std::uint64_t> waiting{};  ///< of the streams heard
   std::map<StreamName, History> histories{};
   std::vector<CallRecord> calls{};  ///< Calls::of_jobs()
+  std::vector<Deadline> timers{};
+  IdempotencyKeys::Entries responses{};
+  std::map<PendingName, std::optional<WaitingMessage>> pending{};
+  std::map<StreamName, History> first_pages{};  ///< of the whole streams
+  std::map<StreamName, std::uint64_t> oldest_notices{};
 };
 
 /// What commits before a call is made.

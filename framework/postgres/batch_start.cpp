@@ -1,5 +1,7 @@
 #include "postgres/batch_start.hpp"
 
+#include "postgres/pending_rows.hpp"
+
 namespace quadrille::postgres {
 
 BatchStart start_batch(Session& session, const BatchStart::Question& question) {
@@ -14,6 +16,12 @@ BatchStart start_batch(Session& session, const BatchStart::Question& question) {
   const bool asks_calls = !question.keys_of_calls.empty() || !question.commands.empty();
   if (!question.aggregates.empty()) commands.push_back(ask_histories(question.aggregates, question.shape));
   if (asks_calls) commands.push_back(ask_calls(question.keys_of_calls, question.commands));
+  if (!question.timers.empty()) commands.push_back(ask_deadlines(question.timers));
+  if (!question.requests.empty()) commands.push_back(ask_responses(question.requests));
+  if (!question.pending.empty()) commands.push_back(ask_pending(question.pending));
+  if (!question.whole_streams.empty()) commands.push_back(ask_histories(question.whole_streams, {}));
+  if (!question.notice_streams.empty())
+    commands.push_back(ask_waiting_streams(question.notice_queue, question.notice_streams, {}));
   if (commands.empty()) return {.leases_held = true};
   const auto answers = session.run_all(std::move(commands));
   auto answer = answers.begin();
@@ -24,7 +32,12 @@ BatchStart start_batch(Session& session, const BatchStart::Question& question) {
     start.waiting = read_applied(*answer++);
   }
   if (!question.aggregates.empty()) start.histories = read_histories(*answer++);
-  if (asks_calls) start.calls = read_calls(*answer);
+  if (asks_calls) start.calls = read_calls(*answer++);
+  if (!question.timers.empty()) start.timers = to_deadlines(*answer++);
+  if (!question.requests.empty()) start.responses = to_responses(*answer++);
+  if (!question.pending.empty()) start.pending = to_pending(*answer++, question.pending);
+  if (!question.whole_streams.empty()) start.first_pages = read_histories(*answer++);
+  if (!question.notice_streams.empty()) start.oldest_notices = read_applied(*answer++);
   return start;
 }
 

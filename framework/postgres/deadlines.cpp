@@ -1,5 +1,6 @@
 #include "core/cancelled_timer.hpp"
 #include "postgres/array_text.hpp"
+#include "postgres/batch_start.hpp"
 #include "postgres/coordination.hpp"
 
 #include <algorithm>
@@ -76,6 +77,8 @@ constexpr Statement measure_due{
     "SELECT (SELECT count(*) FROM (SELECT FROM quadrille.deadlines LIMIT $1::bigint) AS d), "
     "(extract(epoch FROM (SELECT min(due_at) FROM quadrille.deadlines)) * 1000000)::bigint"};
 
+}  // namespace
+
 std::vector<Deadline> to_deadlines(const Rows& rows) {
   std::vector<Deadline> deadlines;
   for (std::size_t i = 0; i < rows.size(); ++i)
@@ -85,7 +88,9 @@ std::vector<Deadline> to_deadlines(const Rows& rows) {
   return deadlines;
 }
 
-}  // namespace
+Command ask_deadlines(std::span<const std::string> ids) {
+  return {.statement = &lock_deadlines, .parameters = {array_of(ids)}};
+}
 
 void PostgresDeadlines::arm(std::span<const Deadline> deadlines) {
   std::array<BinaryArray, 8> columns;
@@ -119,7 +124,7 @@ std::vector<Deadline> PostgresDeadlines::take_due(TimePoint now, std::size_t lim
 }
 
 std::vector<Deadline> PostgresDeadlines::find(std::span<const std::string> ids) {
-  return to_deadlines(session_.run(lock_deadlines, {array_of(ids)}));
+  return to_deadlines(session_.run(ask_deadlines(ids)));
 }
 
 void PostgresDeadlines::remove(std::string_view id) { session_.later(remove_deadline, {std::string(id)}); }

@@ -1,3 +1,4 @@
+#include "postgres/batch_start.hpp"
 #include "postgres/coordination.hpp"
 
 #include <array>
@@ -26,18 +27,25 @@ constexpr Statement write_responses{
 
 }  // namespace
 
-IdempotencyKeys::Entries PostgresIdempotencyKeys::find(std::span<const Name> names) {
+Command ask_responses(std::span<const IdempotencyKeys::Name> names) {
   BinaryArray scopes;
   BinaryArray keys;
   for (const auto& name : names) {
     scopes.add(name.scope);
     keys.add(name.key);
   }
-  const auto rows = session_.run(read_responses, {scopes, keys});
-  Entries found;
+  return {.statement = &read_responses, .parameters = {scopes, keys}};
+}
+
+IdempotencyKeys::Entries to_responses(const Rows& rows) {
+  IdempotencyKeys::Entries found;
   for (std::size_t i = 0; i < rows.size(); ++i)
     found[{rows.text(i, 0), rows.text(i, 1)}] = {rows.text(i, 2), static_cast<int>(rows.number(i, 3)), rows.text(i, 4)};
   return found;
+}
+
+IdempotencyKeys::Entries PostgresIdempotencyKeys::find(std::span<const Name> names) {
+  return to_responses(session_.run(ask_responses(names)));
 }
 
 void PostgresIdempotencyKeys::put(const Entries& entries, std::chrono::milliseconds retention) {

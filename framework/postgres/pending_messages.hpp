@@ -21,6 +21,7 @@ class PostgresPendingMessages final : public PendingMessages {
   [[nodiscard]] std::vector<WaitingMessage> untried(std::string_view consumer, std::span<const std::string> saga_ids,
                                                     std::span<const std::string> keys,
                                                     std::span<const std::string> reacts) override;
+  void wake_notices(std::string_view consumer, const std::map<StreamName, std::string>& aggregates) override;
   void remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) override;
   [[nodiscard]] std::vector<WaitingMessage> look(std::string_view consumer, const Filter& filter,
                                                  std::size_t limit) override;
@@ -28,7 +29,7 @@ class PostgresPendingMessages final : public PendingMessages {
                                                            std::string_view message_id) override;
   [[nodiscard]] std::optional<std::uint64_t> oldest_waiting(std::string_view consumer,
                                                             const StreamName& stream) override;
-  [[nodiscard]] std::set<std::string> passed_items(std::string_view consumer, const StreamName& stream) override;
+  [[nodiscard]] std::vector<PassedMessage> passed_items(std::string_view consumer, const StreamName& stream) override;
   [[nodiscard]] std::vector<Count> count_waiting(std::string_view consumer, std::uint64_t most) override;
 
  private:

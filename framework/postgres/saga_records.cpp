@@ -18,9 +18,13 @@ constexpr Statement delete_arrivals{"finish a join", "DELETE FROM quadrille.arri
 constexpr Statement insert_correlation{
     "store a correlation value",
     "INSERT INTO quadrille.correlations (field, value, key) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING"};
-constexpr Statement read_correlation{"look up a correlation value",
-                                     "SELECT key FROM quadrille.correlations WHERE field = $1 AND value = $2",
-                                     Statement::Effect::reads};
+constexpr Statement insert_correlations{
+    "store correlation values", "SELECT quadrille.correlate($1::text[], $2::text[], $3::text[], $4::boolean[])"};
+constexpr Statement read_correlations{
+    "look up correlation values",
+    "SELECT c.value, c.key FROM unnest($2::text[]) AS wanted CROSS JOIN LATERAL "
+    "(SELECT * FROM quadrille.correlations WHERE field = $1 AND value = wanted OFFSET 0) AS c",
+    Statement::Effect::reads};
 
 }  // namespace
 
@@ -48,9 +52,25 @@ bool PostgresSagaRecords::correlate(const std::string& field, const std::string&
   return correlated_key(field, value) == key;
 }
 
-std::optional<std::string> PostgresSagaRecords::correlated_key(const std::string& field, const std::string& value) {
-  const auto rows = session_.run(read_correlation, {field, value});
-  return rows.empty() ? std::nullopt : std::optional(rows.text(0, 0));
+void PostgresSagaRecords::correlate_last(std::span<const Correlation> correlations) {
+  std::array<ArrayText, 4> columns;
+  for (const auto& correlation : correlations) {
+    columns[0].add(correlation.field);
+    columns[1].add(correlation.value);
+    columns[2].add(correlation.key);
+    columns[3].add(correlation.error_if_taken.empty() ? "false" : "true");
+  }
+  ParameterList parameters;
+  append_to(parameters, columns);
+  session_.later(insert_correlations, std::move(parameters));
+}
+
+std::map<std::string, std::string> PostgresSagaRecords::correlated_keys(const std::string& field,
+                                                                        std::span<const std::string> values) {
+  const auto rows = session_.run(read_correlations, {field, array_of(values)});
+  std::map<std::string, std::string> keys;
+  for (std::size_t i = 0; i < rows.size(); ++i) keys[rows.text(i, 0)] = rows.text(i, 1);
+  return keys;
 }
 
 }  // namespace quadrille::postgres

@@ -89,8 +89,8 @@ void CallFaults::settle_calls(World::Actor& actor) {
     const bool has_arrived = known != provider_.keys_.end();
     if (call.is_abandoned()) {
       if (has_failed_step_) provider_.written_off_.insert(call.key());
-      const auto names_it = [&](const std::string& reason) { return reason.find(call.key()) != std::string::npos; };
-      if (std::ranges::any_of(system_.stuck(part.name()), names_it))
+      const auto stuck = actor.store.begin()->pending().list(part.name(), {.stuck = true}, max_calls);
+      if (std::ranges::count(stuck, call.key(), &WaitingMessage::awaited) > 0)
         static_cast<void>(acts.settle_call(call.key(), std::nullopt));
     } else if (call.is_open() && (!call.is_exact() || call.thrown == CallRecord::Thrown::nothing)) {
       // Only the call's function can encode the answer, so the step fetches it.

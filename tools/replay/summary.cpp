@@ -5,7 +5,6 @@
 #include "core/timestamp.hpp"
 #include "core/utf8.hpp"
 #include "history/generated_steps.hpp"
-#include "runtime/calls/outages.hpp"
 
 #include <algorithm>
 
@@ -35,17 +34,17 @@ std::string written_names(const Graph& graph, const std::set<std::string>& steps
 std::set<std::string> obstacles(const Graph& graph, const SummaryInput& saga) {
   std::set<std::string> sentences;
   for (const auto& answer : saga.located) {
-    const auto& pending = answer.located().waiting();
-    for (const auto& message : pending)
-      if (const auto& reason = message.reason(); reason.starts_with(runtime::waits_for_provider))
-        sentences.insert(" The provider " +
-                         reason.substr(0, reason.find(": ")).substr(runtime::waits_for_provider.size()) + " is away.");
-    const auto untried = std::find_if(pending.begin(), pending.end(),
-                                      [](const auto& one) { return !one.stuck() && one.attempts() == 0; });
-    for (const auto& timer : answer.located().deadline())
-      if (untried != pending.end() && timer.attempts() == 0 && to_time(timer.due_at()) < saga.now)
-        sentences.insert(" The pending message " + short_name(untried->event_type()) + " (" + untried->message_id() +
-                         ") holds back " + written_name(graph, answer.participant() + "." + timer.step()) + ".");
+    for (const auto& message : answer.located().waiting())
+      if (!message.provider().empty()) sentences.insert(" The provider " + message.provider() + " is away.");
+    for (const auto& timer : answer.located().deadline()) {
+      const auto name = written_name(graph, answer.participant() + "." + timer.step());
+      if (timer.has_held_by())
+        sentences.insert(" The pending message " + short_name(timer.held_by().event_type()) + " (" +
+                         timer.held_by().message_id() + ") holds back " + name + ".");
+      else if (timer.awaits_broker())
+        sentences.insert(" Earlier messages that " + answer.participant() + " has not read from NATS hold back " +
+                         name + ".");
+    }
   }
   return sentences;
 }

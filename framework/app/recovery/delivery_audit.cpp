@@ -9,7 +9,7 @@
 namespace quadrille::recovery {
 namespace {
 
-constexpr const char* parked_for_gap = "stuck AND state = 4 AND step = '' AND reason LIKE 'version % of stream %'";
+constexpr const char* parked_for_gap = "stuck AND state = 4 AND waits_for = 'gap'";
 
 }  // namespace
 

@@ -10,13 +10,13 @@ std::string RetryCheck::run(Store& store) {
   const auto add = [&](const std::string& cause) { causes += (causes.empty() ? "" : "; ") + cause; };
   // Personal data was masked before the reason was stored. Stuck messages have their own report and alert.
   // A step that waits for another step, or for the time that it has named, is not failing.
-  for (const auto& row :
-       query(store,
-             "SELECT step, count(*), min(reason) FROM (SELECT step, reason FROM quadrille.waiting WHERE state = 1 AND "
-             "attempts > 0 AND NOT stuck AND reason !~ '^waits for (step |[0-9])' AND first_failed_at < now() - "
-             "make_interval(secs => $1::integer) "
-             "LIMIT 10000) AS w GROUP BY step ORDER BY 2 DESC, step LIMIT 3",
-             {std::to_string(runtime::StallDetector::patience().count())}))
+  for (const auto& row : query(
+           store,
+           "SELECT step, count(*), min(reason) FROM (SELECT step, reason FROM quadrille.waiting WHERE state = 1 AND "
+           "attempts > 0 AND NOT stuck AND waits_for NOT IN ('call', 'time', 'catch_up') AND first_failed_at < now() - "
+           "make_interval(secs => $1::integer) "
+           "LIMIT 10000) AS w GROUP BY step ORDER BY 2 DESC, step LIMIT 3",
+           {std::to_string(runtime::StallDetector::patience().count())}))
     add((row[0].empty() ? "a step" : "step " + row[0]) + " keeps failing (" + row[1] +
         " retrying): " + runtime::shown_error(row[2]));
   // A timer stores neither its error nor the time of its first failure. Its retry is among the next that are due.

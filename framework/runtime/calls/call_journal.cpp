@@ -76,11 +76,11 @@ void apply(CallRecord& call, CallEvent event, std::optional<std::string> answer)
   call.thrown = CallRecord::Thrown::nothing;
 }
 
-Error needs_operator(const CallRecord& call, const std::string& why) {
-  return {Disposition::park,
-          "the call " + call.key() + " of step " + call.step + " " + why +
-              "; check it at the provider, reverse it if necessary, and run `quadrille calls settle`"};
-}
+NeedsSettlement::NeedsSettlement(const CallRecord& call, const std::string& why)
+    : Error(Disposition::park,
+            "the call " + call.key() + " of step " + call.step + " " + why +
+                "; check it at the provider, reverse it if necessary, and run `quadrille calls settle`"),
+      key(call.key()) {}
 
 void CallJournal::leave_out_answers(TimePoint now) {
   if (!calls.discarded) return;
@@ -106,36 +106,38 @@ void CallJournal::check_none_is_left(const Part& part) const {
         (!left.is_exact() && kind_of_caller(part, left) == v1::QUERY))
       continue;
     if (!left.is_confirmed() && ((left.is_open() && !undecided.contains(i)) || left.is_exact()))
-      throw needs_operator(left, "may have been applied, but the step no longer makes it");
+      throw NeedsSettlement(left, "may have been applied, but the step no longer makes it");
     // The answer of a call outlives its reversal, so only an operator's answer can be trusted then.
     for (const auto index : reached) {
       const auto& call = calls.records[index];
       if (!call.stands() || call.is_confirmed()) continue;
       if (left.is_exact() && call.position < left.position)
-        throw needs_operator(call, "may have been reversed by " + left.key() + ", which the step no longer makes");
+        throw NeedsSettlement(call, "may have been reversed by " + left.key() + ", which the step no longer makes");
       if (!left.is_exact() && (left.names(call) || left.thrown == CallRecord::Thrown::park))
-        throw needs_operator(call, "needs the answer of a decline if " + left.key() + " has reversed it");
+        throw NeedsSettlement(call, "needs the answer of a decline if " + left.key() + " has reversed it");
     }
   }
 }
 
-std::string CallJournal::advice() const {
-  std::string text;
+void CallJournal::advise(Failure& failure) const {
+  const auto suggest_settlement = [&](const std::string& before, const std::string& after) {
+    failure.reason += before + "`quadrille calls settle`" + after;
+    failure.needs_settlement = true;
+  };
   for (const auto& call : calls.records)
     if (is_refused(call, calls.records))
-      text += "; " + std::string(refused_call) + call.key() + ", and an operator's retry gives it a new key";
+      failure.reason += "; " + std::string(refused_call) + call.key() + ", and an operator's retry gives it a new key";
     else if (call.is_open() && call.is_unknown() && call.answer == refusal_mark)
-      text +=
-          "; the call " + call.key() +
-          " may have been applied before this refusal, so a retry keeps its key; look it up at the provider, and run " +
-          std::string(settle_command) + " with --answer or --dismiss";
+      suggest_settlement("; the call " + call.key() +
+                             " may have been applied before this refusal, so a retry keeps its key; look it up at the "
+                             "provider, and run ",
+                         " with --answer or --dismiss");
   auto answered = reused;
   for (const auto& call : calls.records)
     if (call.is_exact() && call.is_open() && call.has_answer() && answered.find(call.key()) == std::string::npos)
       answered += " " + call.key();
   if (!answered.empty())
-    text += "; a retry uses the stored answers, which " + std::string(settle_command) + " can correct, of:" + answered;
-  return text;
+    suggest_settlement("; a retry uses the stored answers, which ", " can correct, of:" + answered);
 }
 
 bool is_refused(const CallRecord& call, std::span<const CallRecord> of_job) {
@@ -241,11 +243,9 @@ const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> 
 
 std::vector<CallRecord> unrecorded_calls(Transaction& transaction, const std::string& participant, std::size_t limit) {
   std::vector<CallRecord> calls;
-  for (const auto& message :
-       transaction.pending().list(participant, {.reason = std::string(settle_command), .stuck = true}, limit))
-    if (const auto saga = message.message.headers.find("ce-sagaid"); saga != message.message.headers.end())
-      for (auto& call : transaction.calls().of_saga(percent_decode(saga->second).value_or(""), "", ""))
-        if (call.job == message.message_id && call.is_open() && call.has_answer()) calls.push_back(std::move(call));
+  for (const auto& message : transaction.pending().list(participant, {.stuck = true, .needs_settlement = true}, limit))
+    for (auto& call : transaction.calls().of_saga(message.saga_id, "", ""))
+      if (call.job == message.message_id && call.is_open() && call.has_answer()) calls.push_back(std::move(call));
   return calls;
 }
 

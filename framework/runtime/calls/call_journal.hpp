@@ -1,6 +1,7 @@
 #pragma once
 
 #include "ports/store.hpp"
+#include "runtime/steps/failure.hpp"
 #include "runtime/steps/part.hpp"
 
 #include <map>
@@ -53,13 +54,14 @@ struct CallJournal {
   CallsByName handed_over;
   std::string reused{};  ///< the keys of stored answers that the steps got, and that no retry asks for again
   std::optional<Outages::Wait> outage{};  ///< set if the step has failed because a provider is away
+  bool waits_to_catch_up = false;         ///< see JobCalls::catch_up_wait
 
   /// After DiscardedRuns: lists the answered calls that this run has not reached, so that it can go on without them.
   void leave_out_answers(TimePoint now);
   /// Throws Error(park) if an earlier attempt has made a call that this one has not reached.
   void check_none_is_left(const Part& part) const;
-  /// What an operator has to know about the calls of a failed attempt, as the end of its reason.
-  [[nodiscard]] std::string advice() const;
+  /// Adds what an operator has to know about the calls of a failed attempt.
+  void advise(Failure& failure) const;
   /// A step waits for other work or for an operator, so the job's answered calls hold up only its rivals.
   void let_others_pass(TimePoint now);
   /// The command commits, so no resend takes up the abandoned calls that it has left out.
@@ -73,13 +75,14 @@ inline constexpr std::chrono::days call_retention{7};
 /// A participant may never learn that a saga has ended.
 inline constexpr std::chrono::days call_retention_without_end{400};
 
-/// Parks a step until an operator has settled a call. `why` continues "the call KEY of step NAME".
-[[nodiscard]] Error needs_operator(const CallRecord& call, const std::string& why);
+/// Parks a step until an operator has settled a call.
+struct NeedsSettlement final : Error {
+  /// `why` continues "the call KEY of step NAME".
+  NeedsSettlement(const CallRecord& call, const std::string& why);
+  std::string key;
+};
 
-/// The reason of a message contains this if its step has failed with a call that stands.
-inline constexpr std::string_view settle_command = "`quadrille calls settle`";
-
-/// The same if the provider has refused a call.
+/// Part of the reason of a step whose provider has refused a call. Recorded StepStuck events have it, so it must stay.
 inline constexpr std::string_view refused_call = "the provider refused the call ";
 
 /// CallRecord::answer of a call whose function has thrown Error(park), and whose step has not caught that.

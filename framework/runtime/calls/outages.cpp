@@ -105,12 +105,8 @@ std::map<std::string, AwayProvider> away_providers(Transaction& transaction, con
   constexpr std::size_t max_counted = 10'000;
   std::map<std::string, AwayProvider> found;
   for (const auto& [name, since] : own.away(now)) found[name].since = since;
-  const PendingMessages::Filter filter{.reason = std::string(waits_for_provider),
-                                       .reason_class = ReasonClass::overload};
-  for (const auto& message : transaction.pending().list(participant, filter, max_counted)) {
-    if (!message.reason.starts_with(waits_for_provider)) continue;
-    const auto rest = message.reason.substr(waits_for_provider.size());
-    auto& provider = found.try_emplace(rest.substr(0, rest.find(": ")), AwayProvider{now}).first->second;
+  for (const auto& message : transaction.pending().list(participant, {.waits_for = WaitsFor::provider}, max_counted)) {
+    auto& provider = found.try_emplace(message.awaited, AwayProvider{now}).first->second;
     provider.since = std::min(provider.since, message.first_failed_at);
     ++provider.waiting;
   }

@@ -19,9 +19,6 @@ class Transaction;
 
 namespace quadrille::runtime {
 
-/// The reason of a message that waits for a provider begins with this, followed by the provider's name and ": ".
-inline constexpr std::string_view waits_for_provider = "waits for provider ";
-
 /// Tells an outage of a provider from the failure of one call, and limits the calls to a provider that is away. Each
 /// instance learns this from its own calls. A `job` is the message, timer or command that calls, and `now` is the time
 /// at which its step began. Thread-safe.

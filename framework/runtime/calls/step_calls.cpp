@@ -3,7 +3,6 @@
 #include "core/key.hpp"
 #include "core/sha256.hpp"
 #include "core/uuid.hpp"
-#include "ports/catching_up_reason.hpp"
 
 #include <algorithm>
 
@@ -55,8 +54,10 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
                "step " + run_.step.name + " makes a call within a call; make them one after the other",
                ReasonClass::technical));
   if (const auto wait = run_.journal.calls.catch_up_wait;
-      wait.count() > 0 && may_be_undone(run_.step) && std::ranges::none_of(records_, &CallRecord::stands))
-    stop(RetryAfter(wait, std::string(catching_up_reason)));
+      wait.count() > 0 && may_be_undone(run_.step) && std::ranges::none_of(records_, &CallRecord::stands)) {
+    run_.journal.waits_to_catch_up = true;
+    stop(RetryAfter(wait, "the participant is catching up, and a later message may have cancelled this saga"));
+  }
   using Action = CallDecision::Action;
   constexpr std::chrono::milliseconds no_limit{-1};  // such a call gets its answer in place of a resend
   const auto decision = decide(stored_request(full_request), terms.answer_if_lost ? no_limit : run_.step.resend_within);
@@ -127,10 +128,10 @@ void StepCalls::park(std::size_t index, CallDecision::Reason reason) {
     stop(Error(Disposition::park, "step " + run_.step.name + " repeats its call " + call.key() +
                                       ", which was compensated; discard its message"));
   if (reason == window_ended) apply(call, CallEvent::not_answered);
-  stop(needs_operator(call, reason == window_ended ? "has an unknown result, and its resend window has ended"
-                            : reason == passed_over
-                                ? "may have been applied, but the step now makes another call first"
-                                : "has an unknown result, and is repeated after a call that may have reversed it"));
+  stop(NeedsSettlement(call, reason == window_ended ? "has an unknown result, and its resend window has ended"
+                             : reason == passed_over
+                                 ? "may have been applied, but the step now makes another call first"
+                                 : "has an unknown result, and is repeated after a call that may have reversed it"));
 }
 
 std::size_t StepCalls::begin_call(const std::string& request) {
@@ -298,9 +299,9 @@ void StepCalls::step_threw(bool by_effect) {
     if (error != std::current_exception()) continue;
     const auto journal = own_calls();
     if (const auto later = later_call(journal, records_[index], false); later && replayed_.contains(index))
-      stop(needs_operator(*journal[*later].record,
-                          "was made after an earlier call failed, and the retry does not catch that failure, which is "
-                          "replayed as quadrille::Error"));
+      stop(NeedsSettlement(*journal[*later].record,
+                           "was made after an earlier call failed, and the retry does not catch that failure, which is "
+                           "replayed as quadrille::Error"));
     // The step has not caught it.
     if (std::exchange(records_[index].thrown, Thrown::nothing) == Thrown::park && !is_about_configuration())
       records_[index].answer = refusal_mark;

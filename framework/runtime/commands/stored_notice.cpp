@@ -44,7 +44,8 @@ WaitingMessage notice_row(const Part& part, const Notice& notice, TimePoint now,
           .reason_class = ReasonClass::business,
           .step = step.name,
           .first_failed_at = now,
-          .message = std::move(message)};
+          .message = std::move(message),
+          .kind = PendingKind::notice};
 }
 
 NoticeTerms::NoticeTerms(const WaitingMessage& row)

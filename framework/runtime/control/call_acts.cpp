@@ -21,8 +21,10 @@ std::vector<CallRecord> unsettled_calls(Transaction& transaction, const std::str
   for (auto colon = key.find(':'); colon != std::string::npos && calls.empty(); colon = key.find(':', colon + 1))
     calls = transaction.calls().of_saga(key.substr(0, colon), "", "");
   const auto has_stopped_a_step = [&](const CallRecord& call) {
-    return call.stands() &&
-           !transaction.pending().list(participant, {.saga_id = call.saga_id, .reason = key, .stuck = true}, 1).empty();
+    constexpr std::size_t max_messages = 10'000;
+    const PendingMessages::Filter filter{.saga_id = call.saga_id, .stuck = true, .needs_settlement = true};
+    return call.stands() && std::ranges::count(transaction.pending().list(participant, filter, max_messages), key,
+                                               &WaitingMessage::awaited) > 0;
   };
   std::erase_if(calls, [&](const CallRecord& call) {
     return call.key() != key || call.handed_over || (call.is_dismissed() && !call.has_caught_error()) ||

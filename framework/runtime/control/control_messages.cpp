@@ -90,19 +90,18 @@ control::v1::StuckMessage summary_of(const WaitingMessage& message) {
   shown.set_reason(shown_error(message.reason));
   shown.set_attempts(message.attempts);
   *shown.mutable_first_failed_at() = to_timestamp(message.first_failed_at);
-  const bool is_left =
-      !message.left_type.empty() && message.item.empty() && message.attempts == 0;  // for another version to try
+  const bool is_left = message.is_kept() && message.attempts == 0;  // for another version to try
   if (!is_left && (message.state == Waiting::retry || message.state == Waiting::gap))
     *shown.mutable_next_try() = to_timestamp(message.due_at);
   shown.set_step(to_text(message.step));
+  shown.set_saga_id(message.saga_id);
+  if (message.waits_for == WaitsFor::provider) shown.set_provider(message.awaited);
   if (is_import(message.message)) {
-    shown.set_saga_id(import_label(message.message, import_saga_header));
     shown.set_key(import_label(message.message, import_key_header));
     return shown;
   }
   shown.set_stream(header(message, "ce-stream"));
   shown.set_version(message.version);
-  shown.set_saga_id(header(message, "ce-sagaid"));
   shown.set_event_type(header(message, "ce-type"));
   shown.set_key(header(message, "ce-subject"));
   return shown;

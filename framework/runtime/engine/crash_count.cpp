@@ -20,10 +20,11 @@ CrashCount CrashCount::of(const KeyLocks::Attempt& attempt) {
 std::optional<Failure> CrashCount::failure(std::uint32_t max_own, const std::string& code) const {
   if (own < max_own && unknown < max_unknown) return std::nullopt;
   return Failure{
-      Failure::Kind::crashed,
-      std::string(crash_reason) + std::to_string(total()) + " times while " + code +
-          (own >= max_own ? " ran; fix the crash, then retry"
-                          : " ran beside others, cause unknown; check the log and the memory limit, then retry")};
+      .kind = Failure::Kind::crashed,
+      .reason = "the process ended " + std::to_string(total()) + " times while " + code +
+                (own >= max_own ? " ran; fix the crash, then retry"
+                                : " ran beside others, cause unknown; check the log and the memory limit, then retry"),
+      .waits_for = WaitsFor::crash_fix};
 }
 
 KeyLocks::Attempt CrashCount::into(KeyLocks::Attempt attempt, TimePoint now) const {

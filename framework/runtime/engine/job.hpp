@@ -113,8 +113,8 @@ class Job {
     bool isolate = false;               ///< runs alone on its keys, under an attempt
     Instant start_by = Instant::max();  ///< cancelled if it still waits then
     std::string command_key{};          ///< of an orchestrator's command
-    std::string item{};                 ///< WaitingMessage::item
-    bool may_wait = false;              ///< it only advances a stream's version, which needs no run and is not urgent
+    FanOutItem item{};
+    bool may_wait = false;  ///< it only advances a stream's version, which needs no run and is not urgent
   };
   /// What its runs have found. Belongs to the thread that has taken the job from the scheduler.
   struct State {

@@ -1,5 +1,6 @@
 #include "runtime/engine/step_run.hpp"
 
+#include "core/text.hpp"
 #include "runtime/engine/crash_witness.hpp"
 #include "runtime/steps/step_recorder.hpp"
 
@@ -58,9 +59,12 @@ std::optional<Failure> StepRun::decide() {
   } catch (...) {
     auto failure = current_failure(has_decided ? job->step_name() : unit_.running_step());
     failure.reason = unit_.shown(std::move(failure.reason));
+    if (unit_.journal().waits_to_catch_up && failure.is_postponed()) failure.waits_for = WaitsFor::catch_up;
     if (const auto& outage = unit_.journal().outage) {
       failure.kind = Failure::Kind::waiting;
-      failure.reason.insert(0, std::string(waits_for_provider) + outage->provider + ": ");
+      failure.waits_for = WaitsFor::provider;
+      failure.awaited = to_text(outage->provider);
+      failure.reason.insert(0, "waits for provider " + outage->provider + ": ");
       failure.reason_class = ReasonClass::overload;
       failure.delay = std::max(failure.delay, outage->delay);
     }
@@ -107,7 +111,7 @@ std::optional<StepSession::Result> StepRun::run() {
     if (failure->kind != Failure::Kind::waiting)
       failure->run = failed_run(unit_.tally(), failure->step, job->shown(failure->reason));
     if (job->source.traits.durable && (failure->kind != Failure::Kind::waiting || failure->is_postponed()))
-      failure->reason += unit_.journal().advice();
+      unit_.journal().advise(*failure);
     if (state.changed_reads > 0 && job->has_open_call() && failure->hopeless())
       failure->reason.insert(
           0, "rows that the step had read have changed, so it ran again (FOR UPDATE in its query prevents that): ");

@@ -1,20 +1,10 @@
 #include "runtime/fencing/gate.hpp"
 
-#include "ports/wait_name.hpp"
-#include "runtime/common/item_name.hpp"
-
 #include <algorithm>
 #include <cstdint>
 #include <utility>
 
 namespace quadrille::runtime {
-namespace {
-
-bool conflicts(std::span<const std::string> names, const std::string& other) {
-  return std::ranges::any_of(names, [&](const std::string& name) { return wait_name::conflicts(name, other); });
-}
-
-}  // namespace
 
 Gate::Gate(Transaction& transaction, std::string consumer, std::map<StreamName, std::uint64_t> applied,
            std::map<StreamName, std::uint64_t> waiting)
@@ -24,7 +14,8 @@ Gate::Gate(Transaction& transaction, std::string consumer, std::map<StreamName, 
       waiting_(std::move(waiting)) {
   for (const auto& [stream, oldest] : waiting_)
     if (oldest <= applied_version(stream) &&
-        std::ranges::any_of(items_[stream] = transaction_.pending().passed_items(consumer_, stream), wait_name::is_one))
+        std::ranges::any_of(items_[stream] = transaction_.pending().passed_items(consumer_, stream),
+                            &PassedMessage::lets_others_pass))
       with_waits_.insert(stream);
   for (const auto& stream : with_waits_) {
     waiting_.erase(stream);
@@ -37,7 +28,7 @@ std::uint64_t Gate::applied_version(const StreamName& stream) const {
   return applied == applied_.end() ? 0 : applied->second;
 }
 
-Gate::Verdict Gate::judge(const StreamName& stream, std::uint64_t version, std::span<const std::string> names) const {
+Gate::Verdict Gate::judge(const StreamName& stream, std::uint64_t version, const Subject& subject) const {
   const auto& versions = assumed_.contains(stream) ? assumed_ : applied_;
   const auto applied = versions.find(stream);
   const std::uint64_t newest = applied == versions.end() ? 0 : applied->second;
@@ -45,7 +36,10 @@ Gate::Verdict Gate::judge(const StreamName& stream, std::uint64_t version, std::
   if (const auto oldest = waiting_.find(stream); oldest != waiting_.end() && oldest->second <= version)
     return Verdict::behind;
   if (version != newest + 1) return Verdict::gap;
-  const auto is_in_the_way = [&](const std::string& other) { return conflicts(names, other); };
+  const auto is_in_the_way = [&](const PassedMessage& other) {
+    return std::ranges::any_of(subject.aggregates,
+                               [&](const auto& key) { return other.holds_up(subject.saga_id, key); });
+  };
   return with_waits_.contains(stream) && std::ranges::any_of(items_.at(stream), is_in_the_way) ? Verdict::behind
                                                                                                : Verdict::next;
 }
@@ -65,27 +59,30 @@ void Gate::release(const StreamName& stream, std::uint64_t version) {
     waiting_.erase(oldest);
 }
 
-bool Gate::pass_item(const StreamName& stream, std::uint64_t version, const std::string& item,
-                     std::span<const std::string> names) {
+bool Gate::pass_item(const StreamName& stream, std::uint64_t version, const PassedMessage& item) {
   if (version != applied_version(stream) + 1) return false;
-  if (judge(stream, version, names) == Verdict::behind) {
+  if (judge(stream, version, {item.saga_id, {item.aggregate}}) == Verdict::behind) {
     const auto& others = items_[stream];
-    const auto may_overtake = [&, name = ItemName::of(item)](const std::string& other) {
-      return name.may_overtake(ItemName::of(other)) || !conflicts(names, other);
+    const auto may_overtake = [&](const PassedMessage& other) {
+      if (other.kind != PendingKind::item) return !other.holds_up(item.saga_id, item.aggregate);
+      // Later events inherit the number of the item that caused them, and keep their order.
+      return other.item.fan_out == item.item.fan_out && other.item.number != item.item.number &&
+             other.aggregate != item.aggregate;
     };
     if (others.empty() || !std::ranges::all_of(others, may_overtake)) return false;
   }
-  items_[stream].insert(item);
+  items_[stream].push_back(item);
   pass(stream, version);
   if (!with_waits_.contains(stream)) hold_back(stream, version);
   return true;
 }
 
-bool Gate::pass_wait(const StreamName& stream, std::uint64_t version, const std::string& name) {
-  if (version != applied_version(stream) + 1 || (name.starts_with(wait_name::follows) && !with_waits_.contains(stream)))
+bool Gate::pass_wait(const StreamName& stream, std::uint64_t version, const PassedMessage& message) {
+  if (version != applied_version(stream) + 1 ||
+      (message.kind == PendingKind::follower && !with_waits_.contains(stream)))
     return false;
   with_waits_.insert(stream);
-  items_[stream].insert(name);
+  items_[stream].push_back(message);
   pass(stream, version);
   return true;
 }

@@ -24,9 +24,12 @@ class Gate {
   Gate(Transaction& transaction, std::string consumer, std::map<StreamName, std::uint64_t> applied,
        std::map<StreamName, std::uint64_t> waiting);
 
-  /// `names`: a wait_name for each aggregate of the message. It may pass the waiting messages that conflict with none.
-  [[nodiscard]] Verdict judge(const StreamName& stream, std::uint64_t version,
-                              std::span<const std::string> names) const;
+  /// What a message works on. It may overtake the waiting messages that share none of it.
+  struct Subject {
+    std::string saga_id;
+    std::vector<std::string> aggregates;  ///< their index_key()
+  };
+  [[nodiscard]] Verdict judge(const StreamName& stream, std::uint64_t version, const Subject& subject) const;
   [[nodiscard]] std::uint64_t applied_version(const StreamName& stream) const;
   void pass(const StreamName& stream, std::uint64_t version);
   /// Judges later versions as if this one had passed, but stores nothing.
@@ -38,11 +41,10 @@ class Gate {
   void release(const StreamName& stream, std::uint64_t version);
   /// Lets the stream pass an item (WaitingMessage::item) that becomes pending, and holds back what follows. False if a
   /// message has to go first that is not another item of the same fan-out with another key.
-  [[nodiscard]] bool pass_item(const StreamName& stream, std::uint64_t version, const std::string& item,
-                               std::span<const std::string> names);
-  /// Lets the stream pass a message that becomes pending under a wait_name. False if it is not its turn, or if it
+  [[nodiscard]] bool pass_item(const StreamName& stream, std::uint64_t version, const PassedMessage& item);
+  /// Lets the stream pass a message that becomes pending aside or as a follower. False if it is not its turn, or if it
   /// would follow messages of which none waits for a call.
-  [[nodiscard]] bool pass_wait(const StreamName& stream, std::uint64_t version, const std::string& name);
+  [[nodiscard]] bool pass_wait(const StreamName& stream, std::uint64_t version, const PassedMessage& message);
   /// Writes the positions that have moved.
   void store();
 
@@ -53,7 +55,7 @@ class Gate {
   std::map<StreamName, std::uint64_t> waiting_;  ///< the lowest version of each
   std::map<StreamName, std::uint64_t> assumed_;
   std::map<StreamName, std::uint64_t> moved_;
-  std::map<StreamName, std::set<std::string>> items_;  ///< that are pending
+  std::map<StreamName, std::vector<PassedMessage>> items_;  ///< that are pending
   std::set<StreamName> with_waits_;  ///< their passed messages are judged by `items_` and not by `waiting_`
 };
 

@@ -32,6 +32,7 @@ ImportResult try_import(Engine& engine, const RetryPolicy& retry, Transaction& t
     const bool stuck = retry.note_failure(message, failure, false, now);
     const bool parked = message.state == Waiting::parked;
     label_import(context.part, transaction, message.message);
+    message.saga_id = import_label(message.message, import_saga_header);
     if (stuck) say_stuck(transaction, speaker, message, now);
     context.log.warn((parked ? "parked: " : "retrying later: ") + shown_error(message.reason),
                      {.event = message.message_id});
@@ -95,7 +96,8 @@ void Importer::import_batch() {
     WaitingMessage message{.message_id = name_uuid(delivery.message.subject + " " + std::to_string(delivery.sequence) +
                                                    " " + to_rfc3339(delivery.published_at)),
                            .sequence = delivery.sequence,
-                           .message = delivery.message};
+                           .message = delivery.message,
+                           .kind = PendingKind::import};
     std::erase_if(message.message.headers, [](const auto& header) { return header.first.starts_with(import_header); });
     message.message.headers[import_header] = message.message_id;
     try_import(engine_, retry_, *transaction, std::move(message), tally);
@@ -110,7 +112,7 @@ bool retry_import(Engine& engine, const RetryPolicy& retry, const std::string& m
   const auto transaction = context.store.begin();
   const auto message = transaction->pending().find_waiting(context.part.name(), message_id);
   if (!message || message->state == Waiting::parked) return false;
-  const bool is_left = !message->left_type.empty() && message->attempts == 0;
+  const bool is_left = message->is_kept() && message->attempts == 0;
   if (!is_left && message->due_at > context.clock.now()) return false;
   Tally tally;
   const auto result = try_import(engine, retry, *transaction, *message, tally);

@@ -66,7 +66,8 @@ std::optional<std::string> newer_import(Engine& engine, const Message& message) 
 WaitingMessage left_to_newer(WaitingMessage message, const std::string& ability, TimePoint now) {
   constexpr std::chrono::days never{36'500};  // last in the order of what is due, so that no poll reads past it
   message.left_type = ability;
-  message.item.clear();
+  if (message.has_own_queue()) message.kind = PendingKind::event;
+  message.waits_for = WaitsFor::newer_version;
   message.state = Waiting::retry;
   message.reason = left_reason + ability;
   message.reason_class = ReasonClass::contract;
@@ -81,7 +82,7 @@ std::vector<std::string> kept_imports(Engine& engine) {
   const auto& context = engine.context();
   const auto abilities = abilities_of(context.part);
   std::multimap<std::uint64_t, std::string> by_sequence;
-  for (PendingMessages::Filter filter{.reason = left_reason + std::string(import_ability)};;) {
+  for (PendingMessages::Filter filter{.kind = PendingKind::import, .waits_for = WaitsFor::newer_version};;) {
     const auto page = context.store.begin()->pending().list(context.part.name(), filter, page_size);
     for (const auto& row : page)
       if (std::ranges::count(abilities, row.left_type) > 0) by_sequence.emplace(row.sequence, row.message_id);
@@ -125,7 +126,8 @@ bool UnclaimedWork::is_needed(const WaitingMessage& message, Transaction& transa
 bool UnclaimedWork::report_messages(TimePoint now) {
   const auto& name = speaker_.participant;
   const auto limit = engine_.settings().batch;
-  auto left = context_.store.begin()->pending().list(name, {.reason = left_reason, .after = seen_until_}, limit);
+  auto left =
+      context_.store.begin()->pending().list(name, {.after = seen_until_, .waits_for = WaitsFor::newer_version}, limit);
   std::erase_if(left, [&](const auto& row) { return now < row.first_failed_at + RetryPolicy::version_patience; });
   for (const auto& seen : left) {
     const auto transaction = context_.store.begin();

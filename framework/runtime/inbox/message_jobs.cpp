@@ -4,8 +4,6 @@
 #include "core/sha256.hpp"
 #include "core/trace_context.hpp"
 #include "core/utf8.hpp"
-#include "ports/wait_name.hpp"
-#include "runtime/common/item_name.hpp"
 #include "runtime/inbox/left_to_newer.hpp"
 #include "runtime/inbox/upcast_guard.hpp"
 
@@ -25,12 +23,13 @@ std::string inbox_id(const Delivery& delivery) {
 
 Job::Description with_event(Job::Description about, Engine& engine, const MessageJob::Content& content) {
   const auto& event = content.event;
-  about.key = about.log.event = about.id;
+  const auto own_queue = std::exchange(about.key, about.id);
+  about.log.event = about.id;
   if (!event) return about;
   const CrashSite site(engine.context().part, about);
   auto targets = content.crash ? EventHandler::Targets{} : engine.handler().targets(*event);
   // All instances lock the stored key of an item, even if their versions of the step name different aggregates.
-  about.key = about.item.empty() || content.wait ? event->stream.key : ItemName::of(about.item).key;
+  about.key = own_queue.empty() || content.wait ? event->stream.key : own_queue;
   about.item = std::move(targets.item);
   about.steps = std::move(targets.steps);
   // Only a delivery has a lease. A pending message holds up the rest of its stream, so it runs at once.
@@ -65,7 +64,7 @@ MessageJob::MessageJob(JobSource& its_source, Engine& engine, const RetryPolicy&
   state.failure = content_.crash ? content_.crash : content_.wait;
   const auto keys = content_.wait && !content_.crash ? engine.handler().targets(event()).keys : about.aggregates;
   if (keys.size() == 1) sole_key_ = *keys.begin();
-  for (const auto& key : keys) wait_names_.push_back(wait_name::of(wait_name::waits, about.log.saga, key));
+  for (const auto& key : keys) subject_.aggregates.push_back(index_key(key));
 }
 
 const Event& MessageJob::event() const {
@@ -139,17 +138,21 @@ void MessageJob::record_command(JobRows& rows) const {
 
 bool MessageJob::make_item(JobRows& rows, WaitingMessage& message) const {
   const auto& stream = message.stream;
-  if (may_be_set_aside() && rows.gate.pass_item(stream, message.version, about.item, wait_names_)) {
+  PassedMessage passed{PendingKind::item, subject_.saga_id, sole_key_.empty() ? any_aggregate : index_key(sole_key_),
+                       about.item};
+  if (may_be_set_aside() && rows.gate.pass_item(stream, message.version, passed)) {
     message.item = about.item;
     message.reason = "is an item of a fan-out, and waits for its turn";
   } else {
-    if (wait_names_.empty() || rows.gate.judge(stream, message.version, wait_names_) != Gate::Verdict::behind)
+    passed.kind = PendingKind::follower;
+    if (subject_.aggregates.empty() || rows.gate.judge(stream, message.version, subject_) != Gate::Verdict::behind ||
+        !rows.gate.pass_wait(stream, message.version, passed))
       return false;
-    auto name = wait_name::of(wait_name::follows, about.log.saga, sole_key_.empty() ? wait_name::any_key : sole_key_);
-    if (!rows.gate.pass_wait(stream, message.version, name)) return false;
-    message.item = std::move(name);
     message.reason = "an older message of its saga or aggregate in stream " + stream.text() + " waits";
   }
+  message.kind = passed.kind;
+  message.aggregate = passed.aggregate;
+  message.waits_for = WaitsFor::turn;
   message.left_type = event().type;
   message.state = Waiting::behind;
   message.due_at = rows.now;
@@ -160,10 +163,11 @@ bool MessageJob::make_failed_item(JobRows& rows, WaitingMessage& message, const 
   // The attempt of a job with an open call stays under the key of its stream.
   if (failure.kind != Failure::Kind::waiting || failure.is_postponed() || !may_wait_aside() || has_open_call())
     return make_item(rows, message);
-  const auto& name = wait_names_.front();
-  if (message.item.empty() && !rows.gate.pass_wait(message.stream, message.version, name)) return false;
+  const PassedMessage passed{PendingKind::aside, subject_.saga_id, index_key(sole_key_)};
+  if (!message.has_own_queue() && !rows.gate.pass_wait(message.stream, message.version, passed)) return false;
   message.left_type = event().type;
-  message.item = name;
+  message.kind = passed.kind;
+  message.aggregate = passed.aggregate;
   return true;
 }
 
@@ -214,7 +218,9 @@ WaitingMessage DeliveryJob::as_pending(TimePoint now) {
           .step = step_name(),
           .first_failed_at = now,
           .sequence = delivery_.sequence,
-          .message = delivery_.message};
+          .message = delivery_.message,
+          .saga_id = to_text(decoded_header(delivery_.message, "ce-sagaid")),
+          .aggregate = index_key(sole_key_)};
 }
 
 void DeliveryJob::record(JobRows& rows, bool admitted) {
@@ -264,6 +270,7 @@ void DeliveryJob::defer(JobRows& rows) {
     message.reason = "waits for a step limit or for other work on its key";
   } else {
     message.state = Waiting::gap;
+    message.waits_for = WaitsFor::gap;
     message.reason = "an older message of its stream has not been handled yet";
     message.due_at += retry_.gap_wait;
   }
@@ -287,6 +294,7 @@ void DeliveryJob::record_out_of_turn(JobRows& rows, Gate::Verdict verdict, bool 
   ++rows.tally.gaps;
   rows.gate.hold_back(message.stream, message.version);
   message.state = Waiting::gap;
+  message.waits_for = WaitsFor::gap;
   message.reason = "version " + std::to_string(message.version) + " of stream " + message.stream.text() +
                    " arrived before an earlier version";
   message.due_at += retry_.gap_wait;

@@ -47,7 +47,7 @@ class MessageJob : public Job {
   [[nodiscard]] IdempotencyKeys::Name command_name() const;
   /// An item that has begun under its stream's key stays there, because its attempt is stored under that key too.
   [[nodiscard]] bool is_unstarted_item() const {
-    return !about.item.empty() && !state.has_attempt && !state.was_interrupted;
+    return about.item.number > 0 && !state.has_attempt && !state.was_interrupted;
   }
   /// Makes the message a pending item and lets its stream pass it. False, and no change, if it has to stay in line.
   [[nodiscard]] bool make_item(JobRows& rows, WaitingMessage& message) const;
@@ -57,8 +57,8 @@ class MessageJob : public Job {
   Engine& engine_;
   const RetryPolicy& retry_;
   const Content content_;
-  std::string sole_key_;                     ///< of its aggregate; empty unless it has exactly one
-  std::vector<std::string> wait_names_;      ///< see Gate::judge()
+  std::string sole_key_;  ///< of its aggregate; empty unless it has exactly one
+  Gate::Subject subject_{about.log.saga, {}};
   std::atomic<bool> skips_command_ = false;  ///< it has succeeded before, or is superseded
 };
 
@@ -89,7 +89,7 @@ class DeliveryJob final : public MessageJob {
  private:
   [[nodiscard]] bool is_claimed(const JobRows& rows) const { return replaces_copy_ || rows.claimed[claim_]; }
   [[nodiscard]] Gate::Verdict judge(const JobRows& rows) const {
-    return rows.gate.judge(stream(), version(), wait_names_);
+    return rows.gate.judge(stream(), version(), subject_);
   }
   [[nodiscard]] WaitingMessage as_pending(TimePoint now);
   /// `may_advance`: the transaction has the key and the lease, and stores the gate.

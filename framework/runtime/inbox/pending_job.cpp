@@ -1,5 +1,4 @@
 // The part of message_jobs.hpp that handles pending messages.
-#include "ports/wait_name.hpp"
 #include "runtime/inbox/left_to_newer.hpp"
 #include "runtime/inbox/message_jobs.hpp"
 #include "runtime/inbox/superseded.hpp"
@@ -11,9 +10,9 @@ PendingJob::PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy&
                        bool despite_gap, bool is_suspect, std::optional<Failure> wait)
     : MessageJob(its_source, engine, retry,
                  {.id = message.message_id,
+                  .key = message.has_own_queue() ? message.aggregate : "",
                   .bytes = 2 * message.message.payload.size(),
-                  .isolate = is_suspect,
-                  .item = message.item},
+                  .isolate = is_suspect},
                  read(engine, message.message, is_suspect, std::move(wait))),
       message_(std::move(message)),
       despite_gap_(despite_gap) {
@@ -30,7 +29,7 @@ bool PendingJob::is_unchanged(JobRows& rows) const {
   // A wait moves the due time without counting an attempt.
   if (row && row->state == Waiting::retry && row->due_at > std::max(message_.due_at, rows.now)) return false;
   return row && row->state != Waiting::parked && row->attempts == message_.attempts && row->stuck == message_.stuck &&
-         row->left_type == message_.left_type && row->item == message_.item && row->message == message_.message;
+         row->left_type == message_.left_type && row->kind == message_.kind && row->message == message_.message;
 }
 
 bool PendingJob::has_outlived_its_wait(JobRows& rows) const {
@@ -41,8 +40,7 @@ bool PendingJob::has_outlived_its_wait(JobRows& rows) const {
 }
 
 bool PendingJob::may_wait_aside() const {
-  return MessageJob::may_wait_aside() &&
-         (message_.item.empty() ? is_ordered(message_) : !wait_name::is_one(message_.item));
+  return MessageJob::may_wait_aside() && (is_ordered(message_) || message_.kind == PendingKind::item);
 }
 
 void PendingJob::set_aside(JobRows& rows) {
@@ -56,7 +54,7 @@ bool PendingJob::admit(JobRows& rows) {
   if (!is_unchanged(rows) || has_outlived_its_wait(rows)) return false;
   if (is_ordered(message_)) {
     rows.gate.release(message_.stream, message_.version);
-    const auto verdict = rows.gate.judge(message_.stream, message_.version, wait_names_);
+    const auto verdict = rows.gate.judge(message_.stream, message_.version, subject_);
     if (verdict == Gate::Verdict::old) finding_ = Finding::stale;
     if (verdict == Gate::Verdict::behind) finding_ = Finding::behind;
     if (verdict != (despite_gap_ ? Gate::Verdict::gap : Gate::Verdict::next)) return false;

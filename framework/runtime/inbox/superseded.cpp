@@ -85,7 +85,7 @@ void SupersededMessages::release(bool some_are_stuck, bool some_wait_behind) {
     if (released_.find(seen.message_id + compensation) != nullptr) continue;
     if (compensation.empty() && (!seen.stuck || !is_superseded(*transaction, seen))) continue;
     auto message = transaction->pending().find_waiting(name, seen.message_id);
-    if (!message || message->attempts != seen.attempts || message->reason != seen.reason) continue;
+    if (!message || message->attempts != seen.attempts || message->due_at != seen.due_at) continue;
     message->state = Waiting::retry;
     message->due_at = TimePoint{};
     transaction->pending().put_waiting(name, std::span(&*message, 1));
@@ -97,7 +97,7 @@ void SupersededMessages::release(bool some_are_stuck, bool some_wait_behind) {
 bool SupersededMessages::is_superseded(Transaction& transaction, const WaitingMessage& message) const try {
   const auto& part = engine_.context().part;
   // Reading the message or its aggregate could end the process again.
-  if (message.step.empty() || message.reason.starts_with(crash_reason) || is_import(message.message)) return false;
+  if (message.step.empty() || message.waits_for == WaitsFor::crash_fix || is_import(message.message)) return false;
   const auto event = to_event(message.message);
   OpenTransaction database(transaction);
   bool has_step = false;

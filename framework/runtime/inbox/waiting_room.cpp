@@ -128,7 +128,7 @@ void WaitingRoom::add_following(std::map<StreamName, std::uint64_t> versions,
 JobPtr WaitingRoom::job_for(WaitingMessage message) {
   // A message that was stored before this process started may have crashed its predecessor.
   const bool is_suspect = message.attempts > 0 || message.stuck || message.first_failed_at <= started_at_ ||
-                          (!PendingJob::is_ordered(message) && message.item.empty());
+                          (!PendingJob::is_ordered(message) && !message.has_own_queue());
   std::optional<Failure> wait;
   if (auto found = waits_.extract(message.message_id)) wait = std::move(found.mapped());
   return std::make_shared<PendingJob>(*this, engine_, retry_, std::move(message), false, is_suspect, std::move(wait));
@@ -160,6 +160,7 @@ JobPtr WaitingRoom::after_gap(const WaitingMessage& message, bool may_begin) {
                 " was recreated after this participant first started, so it may have been published in between";
   }
   job->state.failure = Failure{Failure::Kind::permanent, std::move(reason), ReasonClass::contract};
+  job->state.failure->waits_for = WaitsFor::gap;
   return job;
 }
 
@@ -169,6 +170,7 @@ void WaitingRoom::put_off(const WaitingMessage& message, TimePoint due_at) {
   auto there = transaction->pending().find_waiting(name, message.message_id);
   if (!there || there->state == Waiting::parked) return;
   there->state = Waiting::gap;
+  there->waits_for = WaitsFor::gap;
   there->due_at = due_at;
   transaction->pending().put_waiting(name, std::span(&*there, 1));
   transaction->commit();

@@ -93,6 +93,7 @@ void Exporter::note_failure(Transaction& transaction, WaitingMessage& row, const
   if (row.attempts++ == 0 && !row.stuck) row.first_failed_at = now;
   row.due_at = now + backoff.delay(row.attempts);
   row.reason = cause_of(copy, result);
+  row.waits_for = WaitsFor::retry;
   row.reason_class = definite ? ReasonClass::configuration : ReasonClass::technical;
   const telemetry::Fields fields{.saga = decoded_header(row.message, "ce-sagaid"), .event = event_id_of(row)};
   if (row.attempts == 1) log_.warn(row.reason + "; retrying", fields);
@@ -135,6 +136,7 @@ void Exporter::report_rejected(const Event& event) {
   constexpr std::size_t max_reports = 100;
   auto row = export_row(event, std::nullopt);
   row.reason = cause_of(row.message, Published::rejected);
+  row.waits_for = WaitsFor::retry;
   row.reason_class = ReasonClass::configuration;
   row.attempts = 1;
   row.stuck = true;
@@ -143,7 +145,7 @@ void Exporter::report_rejected(const Event& event) {
   if (!stuck_step(row) || transaction->pending().find_waiting(queue_, row.message_id) ||
       clock_.steady() < is_full_until_)
     return;
-  if (transaction->pending().list(queue_, {.reason = "the stream of evt.", .stuck = true}, max_reports).size() ==
+  if (transaction->pending().list(queue_, {.stuck = true, .kind = PendingKind::rejection}, max_reports).size() ==
       max_reports) {
     is_full_until_ = clock_.steady() + std::chrono::seconds(10);
     return;

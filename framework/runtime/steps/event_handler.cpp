@@ -5,7 +5,6 @@
 #include "core/needs_other_version.hpp"
 #include "core/scope.hpp"
 #include "core/trace_context.hpp"
-#include "runtime/common/item_name.hpp"
 #include "runtime/steps/personal_text.hpp"
 
 #include <algorithm>
@@ -46,7 +45,7 @@ EventHandler::Targets EventHandler::targets(const Event& event) const {
   if (gathers || targets.keys.size() != 1 || targets.keys.contains(event.stream.key)) return targets;
   auto scope = Scope::of(event.traceparent);
   if (const auto item = scope.item(); item && item->number > 0 && item->count > 1)
-    targets.item = ItemName{scope.leave_item(), std::to_string(item->number), index_key(*targets.keys.begin())}.text();
+    targets.item = {std::string(scope.leave_item()), item->number};
   return targets;
 }
 

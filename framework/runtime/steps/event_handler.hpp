@@ -27,7 +27,7 @@ class EventHandler {
     std::set<std::string> keys;  ///< of their aggregates
     std::string command_key;     ///< empty unless the event is an orchestrator's command
     /// WaitingMessage::item. Empty unless the event is an item of a fan-out whose steps share one aggregate of its own.
-    std::string item;
+    FanOutItem item;
   };
   /// What the event starts; empty when it starts no step or cannot be read.
   [[nodiscard]] Targets targets(const Event& event) const;

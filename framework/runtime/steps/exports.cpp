@@ -29,7 +29,9 @@ WaitingMessage export_row(const Event& event, const std::optional<Message>& copy
   WaitingMessage row{.message_id = rejection_id(event),
                      .due_at = event.recorded_at,
                      .first_failed_at = event.recorded_at,
-                     .message = to_message(event)};
+                     .message = to_message(event),
+                     .kind = copy ? PendingKind::copy : PendingKind::rejection,
+                     .saga_id = event.saga_id};
   if (!copy) return row;
   row.message_id = export_id(event);
   row.stream = event.stream;

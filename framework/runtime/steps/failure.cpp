@@ -15,7 +15,7 @@
 namespace quadrille::runtime {
 
 Failure to_failure(const AwaitsCall& wait, const std::string& step) {
-  return {Failure::Kind::waiting, wait.what(), wait.reason_class(), step, nullptr, wait.delay};
+  return {Failure::Kind::waiting, wait.what(), wait.reason_class(), step, nullptr, wait.delay, WaitsFor::call};
 }
 
 Failure current_failure(const std::string& step) {
@@ -32,10 +32,23 @@ Failure current_failure(const std::string& step) {
             wait.reason_class(),
             step,
             nullptr,
-            delay};
+            delay,
+            WaitsFor::time};
+  } catch (const NeedsSettlement& error) {
+    return {.kind = Kind::permanent,
+            .reason = to_text(error.what()),
+            .reason_class = error.reason_class(),
+            .step = step,
+            .awaited = error.key,
+            .needs_settlement = true};
   } catch (const NeedsOtherVersion& error) {
-    return {Kind::left, "waits for another version of this participant: " + to_text(error.what()), error.reason_class(),
-            step};
+    return {Kind::left,
+            "waits for another version of this participant: " + to_text(error.what()),
+            error.reason_class(),
+            step,
+            nullptr,
+            {},
+            WaitsFor::other_version};
   } catch (const Contention& error) {
     return {Kind::contention, to_text(error.what()), error.reason_class(), step};
   } catch (const Busy& error) {

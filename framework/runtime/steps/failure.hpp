@@ -1,5 +1,6 @@
 #pragma once
 
+#include "ports/pending_message.hpp"
 #include "quadrille/error.hpp"
 
 #include <chrono>
@@ -30,14 +31,15 @@ struct Failure {
   std::string step;                            ///< empty if no step had begun
   std::shared_ptr<RecordedRun> run = nullptr;  ///< set if a step threw, or its result was refused
   std::chrono::milliseconds delay{};           ///< of a wait; otherwise the least time until a retry
+  // These become the members of WaitingMessage.
+  WaitsFor waits_for = WaitsFor::retry;
+  std::string awaited{};
+  bool needs_settlement = false;
 
   /// The step has named the delay itself, with RetryAfter.
   [[nodiscard]] bool is_postponed() const { return kind == Kind::waiting && reason_class == ReasonClass::overload; }
   [[nodiscard]] bool hopeless() const { return kind == Kind::permanent || kind == Kind::crashed; }
 };
-
-/// The reason of a Failure::Kind::crashed begins with this. It is stored with the message.
-inline constexpr std::string_view crash_reason = "the process ended ";
 
 class AwaitsCall;
 [[nodiscard]] Failure to_failure(const AwaitsCall& wait, const std::string& step);

@@ -31,17 +31,20 @@ struct RetryPolicy {
   [[nodiscard]] bool note_failure(WaitingMessage& message, const Failure& failure, bool never_give_up,
                                   TimePoint now) const {
     const bool left = failure.kind == Failure::Kind::left;
-    const bool begins = message.attempts == 0 || (left && message.reason != failure.reason);
+    const bool begins = message.attempts == 0 || (left && message.waits_for != failure.waits_for);
     if (begins && !message.stuck) message.first_failed_at = now;
     const bool waits = failure.kind == Failure::Kind::waiting;
     // An operator's retry, which has set the count to 0, is still to come after a wait for another step.
-    const bool is_polled_by_time = message.left_type.empty() || !message.item.empty();
-    const bool keeps_count = message.attempts > 0 || (waits && !failure.is_postponed() && message.stuck && is_polled_by_time);
-    const bool has_waited = message.reason_class == ReasonClass::overload && message.reason.starts_with("waits for ");
+    const bool keeps_count =
+        message.attempts > 0 || (waits && !failure.is_postponed() && message.stuck && !message.is_kept());
+    const bool has_waited = message.reason_class == ReasonClass::overload && message.waits_for != WaitsFor::retry;
     if ((!waits && !left) || !keeps_count) ++message.attempts;
     message.reason = failure.reason;
     message.reason_class = failure.reason_class;
     message.step = failure.step;
+    message.waits_for = failure.waits_for;
+    message.awaited = failure.awaited;
+    message.needs_settlement = failure.needs_settlement;
     if (waits) {
       message.state = Waiting::retry;
       message.due_at = now + failure.delay;

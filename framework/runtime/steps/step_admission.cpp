@@ -159,7 +159,7 @@ void StepAdmission::check_nothing_remains() const {
     const bool is_own_item = scope_.item_text().empty() || call.item == scope_.item_text();
     if (call.is_exact() && call.stands() && !call.is_pending() && is_own_item &&
         is_undone(part_.declared().find_step(call.step)))
-      throw needs_operator(call, "stands without an event that " + step_.name + " could undo");
+      throw NeedsSettlement(call, "stands without an event that " + step_.name + " could undo");
   }
 }
 

@@ -1,6 +1,4 @@
 // Pending messages that wait for a call or for their first run.
-#include "ports/catching_up_reason.hpp"
-#include "ports/wait_name.hpp"
 #include "store_contract.hpp"
 
 namespace quadrille {

@@ -1,7 +1,6 @@
 #include "runtime/engine/scheduler.hpp"
 
 #include "runtime/common/batch_pace.hpp"
-#include "runtime/common/item_name.hpp"
 #include "runtime/config/step_limit_text.hpp"
 #include "runtime/engine/key_guard.hpp"
 #include "runtime/engine/step_run.hpp"

@@ -39,7 +39,7 @@ class RowErasure {
     // Reading comes first, so that the rows which steps need are locked only briefly.
     std::vector<std::pair<std::string, std::string>> pending;
     for_each_pending(transaction_, participant_.name, [&](const std::string& queue, const WaitingMessage& message) {
-      if (std::ranges::count(scope_.saga_ids, saga_of(message)) > 0) pending.emplace_back(queue, message.message_id);
+      if (std::ranges::count(scope_.saga_ids, message.saga_id) > 0) pending.emplace_back(queue, message.message_id);
     });
     erase_audit_texts();
     erase_arrivals();
@@ -170,7 +170,7 @@ class RowErasure {
       after.message = erased_export(after.message).value_or(after.message);
     else if (queue == runtime::notice_queue(participant_.name))
       after.message.payload =
-          erased_copy(saga_of(after), decoded_header(after.message, "ce-type"), after.message.payload)
+          erased_copy(after.saga_id, decoded_header(after.message, "ce-type"), after.message.payload)
               .value_or(after.message.payload);
     else
       after.message.payload = erased_payload(to_event(after.message));

@@ -50,11 +50,6 @@ void for_each_pending(Transaction& transaction, const std::string& participant,
     }
 }
 
-std::string saga_of(const WaitingMessage& pending) {
-  return runtime::is_import(pending.message) ? runtime::import_label(pending.message, runtime::import_saga_header)
-                                             : decoded_header(pending.message, "ce-sagaid");
-}
-
 void in_pieces(const std::set<std::string>& items, std::size_t size, const std::function<void(const Texts&)>& take) {
   Texts piece;
   for (const auto& item : items) {

@@ -18,8 +18,6 @@ using recovery::Texts;
 /// Passes every pending message and export of the participant, with the consumer name that it is stored under.
 void for_each_pending(Transaction& transaction, const std::string& participant,
                       const std::function<void(const std::string& queue, const WaitingMessage&)>& take);
-/// Empty if the message does not tell.
-[[nodiscard]] std::string saga_of(const WaitingMessage& pending);
 
 /// Passes the items in pieces of at most `size`.
 void in_pieces(const std::set<std::string>& items, std::size_t size, const std::function<void(const Texts&)>& take);

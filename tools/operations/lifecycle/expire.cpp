@@ -75,7 +75,7 @@ class Expiry {
     if (apply_) begin();
     for (const auto& [name, database] : deployment_.databases)
       erasure::for_each_pending(*database.store->begin(), name, [this](const std::string&, const WaitingMessage& row) {
-        with_pending_.insert(erasure::saga_of(row));
+        with_pending_.insert(row.saga_id);
       });
     // Arrivals go first, because erasure cannot find them once their saga is archived.
     for (const auto& [name, database] : deployment_.databases)

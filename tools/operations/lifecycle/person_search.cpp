@@ -220,8 +220,7 @@ Texts PersonSearch::obstacles() {
   };
   for (const auto& entry : deployment_.databases) {
     const auto check = [&](const std::string&, const WaitingMessage& pending) {
-      if ((sagas_.contains(erasure::saga_of(pending)) || reference_.occurs_in(pending.message.payload)) &&
-          !is_readable(pending))
+      if ((sagas_.contains(pending.saga_id) || reference_.occurs_in(pending.message.payload)) && !is_readable(pending))
         found.push_back(entry.first + " cannot read its pending message " + pending.message_id +
                         ", which is about this person; retry or discard it with `quadrille parked`");
     };

@@ -1,5 +1,6 @@
 #include "operations/recover/restored_calls.hpp"
 
+#include "compat/refusal_text.hpp"
 #include "core/key.hpp"
 #include "http/body.hpp"
 #include "quadrille/control/v1/history.pb.h"
@@ -34,9 +35,7 @@ void end_restored_calls(const contract::Step& step, const Event& event, Transact
 
 std::vector<v1::ActTaken> retries_of_refused_calls(const std::string& participant, std::span<const Event> restored,
                                                    Transaction& transaction) {
-  const auto names_refusal = [](const std::string& reason) {
-    return reason.find(runtime::refused_call) != std::string::npos;
-  };
+  using compat::names_refusal;
   std::set<std::string> refused;
   std::vector<v1::ActTaken> retries;
   for (const auto& event : restored) {

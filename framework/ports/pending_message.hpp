@@ -1,0 +1,109 @@
+#pragma once
+
+#include "core/clock.hpp"
+#include "core/message.hpp"
+#include "core/stream_name.hpp"
+#include "quadrille/error.hpp"
+
+#include <cstdint>
+#include <string>
+
+namespace quadrille {
+
+/// How the poller treats a pending message. Stored: never renumber.
+enum class Waiting {
+  retry = 1,   ///< it runs at `due_at`
+  gap = 2,     ///< an older version of its stream is missing; at `due_at` the wait is over
+  behind = 3,  ///< it runs after the older messages of its stream
+  parked = 4,  ///< only an operator continues it
+};
+
+/// Stored by name.
+enum class PendingKind : std::uint8_t {
+  event,
+  item,       ///< an event of a fan-out, which runs beside the other items
+  aside,      ///< an event that waits for a call, and lets the events of other sagas pass
+  follower,   ///< an event that shares its saga or aggregate with an earlier one of the last two kinds
+  import,     ///< a message of an external service
+  notice,     ///< a webhook
+  copy,       ///< of an event, for an external service
+  rejection,  ///< reports that the broker rejects an event of the outbox
+};
+
+/// Stored by name.
+enum class WaitsFor : std::uint8_t {
+  retry,          ///< its last run has failed
+  turn,           ///< a step limit, its key or an older message
+  gap,            ///< a missing version of its stream
+  catch_up,       ///< its first call waits until the participant has read the broker's backlog
+  call,           ///< of another step
+  time,           ///< that its step has named with RetryAfter
+  provider,       ///< that is away
+  saga,           ///< a notice whose wait has not opened
+  newer_version,  ///< only a newer version of the participant has a step for it
+  other_version,  ///< this version has tried it, and cannot read something
+  crash_fix,      ///< it has ended the process repeatedly
+};
+
+struct FanOutItem {
+  std::string fan_out{};
+  std::uint32_t number = 0;  ///< from 1; 0 for a message that is no item
+};
+
+/// The aggregate of a follower that has several.
+inline constexpr const char* any_aggregate = "*";
+
+/// What decides whether a message may overtake one that its stream has passed.
+struct PassedMessage {
+  PendingKind kind = PendingKind::event;
+  std::string saga_id{};
+  std::string aggregate{};
+  FanOutItem item{};
+
+  [[nodiscard]] bool lets_others_pass() const { return kind == PendingKind::aside || kind == PendingKind::follower; }
+  /// Whether a later message of that saga and aggregate has to wait for this one.
+  [[nodiscard]] bool holds_up(const std::string& saga, const std::string& key) const {
+    return !lets_others_pass() || saga == saga_id || key == aggregate || key == any_aggregate ||
+           aggregate == any_aggregate;
+  }
+};
+
+/// A message that is acknowledged and not handled yet, with its original bytes.
+struct WaitingMessage {
+  std::string message_id;
+  StreamName stream;  ///< of the event; empty when the headers could not be read
+  std::uint64_t version = 0;
+  Waiting state = Waiting::retry;
+  /// For people. Instances of 0.5.0 read its first words, so those stay as migration 0033 lists them.
+  std::string reason;
+  std::uint32_t attempts = 0;
+  TimePoint due_at{};
+  ReasonClass reason_class = ReasonClass::technical;
+  std::string step;             ///< that failed or has to run; empty if that is not known
+  bool stuck = false;           ///< parked, or retried past its limit; stays until it is handled or discarded
+  TimePoint first_failed_at{};  ///< before its first run: when it was stored
+  std::uint64_t sequence = 0;   ///< of the delivery
+  /// The type of its event, if its stream has passed it. It then holds up only versions with a step for that type.
+  std::string left_type;
+  Message message;
+  PendingKind kind = PendingKind::event;
+  std::string saga_id{};    ///< empty if that is not known
+  std::string aggregate{};  ///< index_key() of the key of its only aggregate; empty if that is not known
+  FanOutItem item{};
+  WaitsFor waits_for = WaitsFor::turn;
+  std::string awaited{};          ///< the provider's name, or the key of the call that has stopped its step
+  bool needs_settlement = false;  ///< its step has failed with a call that an operator can settle
+
+  /// It runs in the queue of its aggregate instead of that of its stream.
+  [[nodiscard]] bool has_own_queue() const {
+    return kind == PendingKind::item || kind == PendingKind::aside || kind == PendingKind::follower;
+  }
+  /// Only newer versions of the participant poll it, and they run it at once unless it has failed there.
+  [[nodiscard]] bool is_kept() const { return !left_type.empty() && !has_own_queue(); }
+  [[nodiscard]] bool is_untried() const {
+    return !stuck && waits_for != WaitsFor::saga && (attempts == 0 || waits_for == WaitsFor::catch_up);
+  }
+  [[nodiscard]] PassedMessage as_passed() const { return {kind, saga_id, aggregate, item}; }
+};
+
+}  // namespace quadrille
