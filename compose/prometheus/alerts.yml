@@ -78,7 +78,7 @@ groups:
     rules:
       - alert: HealthCheckFails
         expr: >-
-          max by (participant, check) (health_check_failing{check!~"broker|database|leases|steps"}
+          max by (participant, check) (health_check_failing{check!~"broker|database|leases|steps|webhooks"}
           or min_over_time(health_check_failing{check=~"broker|database"}[15s])) == 1
         for: 0s  # the participant has waited already
         labels: {severity: critical}
@@ -88,6 +88,14 @@ groups:
             `quadrille status` and /ready give the cause. For the checks topology and stream, run `quadrille recover`.
   - name: participants
     rules:
+      - alert: WebhooksAtRisk
+        expr: max by (participant) (health_check_failing{check="webhooks"}) == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.participant }} refuses or drops webhooks, or has little room for them"
+          description: >-
+            `quadrille status` gives the cause: invalid signatures, notices that no saga has claimed, or a nearly full store.
       - alert: ParticipantSilent
         expr: max by (participant) (participant_silent) == 1
         for: 1m

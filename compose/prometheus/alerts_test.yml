@@ -33,6 +33,16 @@ tests:
       - expr: ALERTS{alertname="HealthCheckFails", alertstate="firing"}
         eval_time: 11m
         exp_samples: [{labels: 'ALERTS{alertname="HealthCheckFails", alertstate="firing", severity="critical", participant="payment", check="outbox"}', value: 1}]
+  - name: WebhooksAtRisk
+    interval: 1m
+    input_series:
+      - {series: 'health_check_failing{participant="payment", check="webhooks"}', values: 0x10 1x20}
+      - {series: 'health_check_failing{participant="order", check="webhooks"}', values: 0x30}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="WebhooksAtRisk", alertstate="firing"}', eval_time: 10m, exp_samples: []}
+      - expr: ALERTS{alertname="WebhooksAtRisk", alertstate="firing"}
+        eval_time: 15m
+        exp_samples: [{labels: 'ALERTS{alertname="WebhooksAtRisk", alertstate="firing", severity="warning", participant="payment"}', value: 1}]
   - name: StepHangs
     interval: 1m
     input_series:

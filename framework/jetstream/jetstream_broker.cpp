@@ -78,7 +78,6 @@ class JetStreamBroker final : public Broker {
   [[nodiscard]] std::uint64_t last_sequence(const std::string& consumer) override {
     return last_sequence_of(consume_, stream_of(consumer, topology()->layout));
   }
-  [[nodiscard]] std::int64_t ack_window() const override { return topology()->ack_window; }
   [[nodiscard]] std::size_t max_message_bytes() const override {
     return static_cast<std::size_t>(natsConnection_GetMaxPayload(relay_.get()));
   }

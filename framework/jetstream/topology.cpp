@@ -197,7 +197,6 @@ class StreamGone final : public Error {
 struct Consumer {
   std::string since;  ///< where it began
   bool made = false;  ///< just now
-  std::int64_t ack_window = 0;
 };
 
 /// True if the server refused to create a consumer because it has one of that name with another beginning.
@@ -242,7 +241,7 @@ Consumer ensure_consumer(const Connection& connection, const std::string& stream
   if (error_code(answer) == stream_not_found) throw StreamGone(what + ": stream " + stream + " is gone");
   if (error_code(answer) != 0) refuse(what, answer);
   refuse_if(consumer_mismatch(stream, consumer, answer["config"]));
-  return {where_it_began(answer), missing, answer["config"].value("max_ack_pending", consumer.max_ack_pending)};
+  return {where_it_began(answer), missing};
 }
 
 /// Sets each consumer's `since` to what `ask` returns for it and its stream. Several are asked at once: in a cluster
@@ -305,12 +304,8 @@ void ensure_all(const Connection& connection, Topology& topology) {
   begin_with_other_lanes(connection, topology);
   for (auto& consumer : topology.consumers)
     if (!is_still_valid(consumer.since, topology.layout, stream.last)) consumer.since = stream.created;
-  std::mutex mutex;
   update_beginnings(topology, [&](const ConsumerSpec& consumer, const std::string& its_stream) {
-    const auto found = ensure_consumer(connection, its_stream, consumer, topology.from_message);
-    const std::scoped_lock lock(mutex);
-    topology.ack_window = std::min(topology.ack_window, found.ack_window);
-    return found.since;
+    return ensure_consumer(connection, its_stream, consumer, topology.from_message).since;
   });
 }
 

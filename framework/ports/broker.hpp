@@ -58,7 +58,6 @@ struct Topology {
   std::string registry = "quadrille_contracts";
   std::chrono::seconds registry_age{3600};
   Layout layout;
-  std::int64_t ack_window = INT32_MAX;  ///< the smallest that the broker has granted to the consumers
 
   /// The name of the participant's consumer that delivers this subject.
   [[nodiscard]] std::string consumer_of(const std::string& participant, const std::string& subject) const {
@@ -162,8 +161,6 @@ class Broker {
   [[nodiscard]] virtual std::vector<ConsumerProgress> progress(std::span<const std::string> consumers) = 0;
   /// The sequence of the newest message in the stream of this durable. Throws Error if the broker does not answer.
   [[nodiscard]] virtual std::uint64_t last_sequence(const std::string& /*consumer*/) { return UINT64_MAX; }
-  /// How many deliveries a consumer of ensure() may have unacknowledged. An account can have a lower limit.
-  [[nodiscard]] virtual std::int64_t ack_window() const { return ConsumerSpec{}.max_ack_pending; }
   /// The largest message the broker takes, headers included, in bytes.
   [[nodiscard]] virtual std::size_t max_message_bytes() const = 0;
   /// False while the connection is down.

@@ -28,7 +28,7 @@ class PendingMessages {
   struct Skipped {
     std::span<const std::string> steps;
     std::span<const std::string> message_ids;
-    std::span<const std::string> steps_unless_kept{};  ///< see WaitingMessage::is_kept()
+    std::span<const std::string> steps_unless_kept;  ///< see WaitingMessage::is_kept()
   };
   /// The heads of their streams that can be handled now: those that are due, then those next in version. The steps
   /// take turns, each with its oldest first. Locked; skips what others hold. `reacts`: as above.

@@ -37,8 +37,8 @@ class SagaRecords {
     std::string key;
     std::string error_if_taken{};  ///< empty if another aggregate may keep the value
   };
-  /// The same for many. Throws VersionConflict for a value that must not be taken, at the commit at the latest.
-  virtual void correlate_last(std::span<const Correlation> correlations);
+  /// The same for many. By the commit, it sets `all_bound`, or throws VersionConflict for a value with an error.
+  virtual void correlate_last(std::span<const Correlation> correlations, bool& all_bound);
   /// The aggregates of those values that are bound, by value.
   [[nodiscard]] virtual std::map<std::string, std::string> correlated_keys(const std::string& field,
                                                                            std::span<const std::string> values) = 0;

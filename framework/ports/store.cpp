@@ -60,9 +60,13 @@ void PendingMessages::wake_notices(std::string_view consumer, const std::map<Str
     }
 }
 
-void SagaRecords::correlate_last(std::span<const Correlation> correlations) {
-  for (const auto& one : correlations)
-    if (!correlate(one.field, one.value, one.key) && !one.error_if_taken.empty()) throw VersionConflict(one.key);
+void SagaRecords::correlate_last(std::span<const Correlation> correlations, bool& all_bound) {
+  all_bound = true;
+  for (const auto& one : correlations) {
+    if (correlate(one.field, one.value, one.key)) continue;
+    if (!one.error_if_taken.empty()) throw VersionConflict(one.key);
+    all_bound = false;
+  }
 }
 
 std::optional<std::string> SagaRecords::correlated_key(const std::string& field, const std::string& value) {

@@ -116,7 +116,7 @@ class PostgresSagaRecords final : public SagaRecords {
   void add_arrival(const std::string& join, const Arrival& arrival) override;
   void remove_arrivals(const std::string& join) override;
   [[nodiscard]] bool correlate(const std::string& field, const std::string& value, const std::string& key) override;
-  void correlate_last(std::span<const Correlation> correlations) override;
+  void correlate_last(std::span<const Correlation> correlations, bool& all_bound) override;
   [[nodiscard]] std::map<std::string, std::string> correlated_keys(const std::string& field,
                                                                    std::span<const std::string> values) override;
 

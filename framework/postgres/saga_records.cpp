@@ -52,7 +52,7 @@ bool PostgresSagaRecords::correlate(const std::string& field, const std::string&
   return correlated_key(field, value) == key;
 }
 
-void PostgresSagaRecords::correlate_last(std::span<const Correlation> correlations) {
+void PostgresSagaRecords::correlate_last(std::span<const Correlation> correlations, bool& all_bound) {
   std::array<ArrayText, 4> columns;
   for (const auto& correlation : correlations) {
     columns[0].add(correlation.field);
@@ -62,7 +62,8 @@ void PostgresSagaRecords::correlate_last(std::span<const Correlation> correlatio
   }
   ParameterList parameters;
   append_to(parameters, columns);
-  session_.later(insert_correlations, std::move(parameters));
+  session_.later(insert_correlations, std::move(parameters),
+                 [&all_bound](const Rows& rows) { all_bound = rows.truth(0, 0); });
 }
 
 std::map<std::string, std::string> PostgresSagaRecords::correlated_keys(const std::string& field,

@@ -18,7 +18,8 @@ quadrille_library(runtime
     commands/sql_list.cpp
     commands/callers.cpp
     commands/notice_routes.cpp
-    commands/notice_worker.cpp
+    commands/notice_intake.cpp
+    commands/notice_job.cpp
     commands/signature.cpp
     commands/stored_notice.cpp
     commands/webhook_body.cpp
@@ -56,6 +57,8 @@ quadrille_library(runtime
     inbox/upcast_guard.cpp
     inbox/waiting_room.cpp
     engine/batch_resources.cpp
+    engine/batch_rows.cpp
+    engine/pending_retry.cpp
     engine/crash_count.cpp
     engine/crash_witness.cpp
     engine/engine.cpp
@@ -96,6 +99,7 @@ quadrille_library(runtime
     steps/part.cpp
     steps/join.cpp
     steps/later_results.cpp
+    steps/notice_waits.cpp
     steps/rounds.cpp
     steps/timer_plan.cpp
     steps/waits.cpp
@@ -114,6 +118,7 @@ quadrille_library(runtime
     steps/unit_of_work.cpp
     timers/sweeper.cpp
     timers/timer_job.cpp
+    timers/timer_rule.cpp
     common/provider_stand_in.cpp
     config/declared_setting.cpp
     config/own_settings.cpp

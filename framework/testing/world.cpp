@@ -39,6 +39,10 @@ TimePoint next_job(const World::Instance& instance, const VirtualClock& clock) {
   return next ? clock.time_of(*next) : TimePoint::max();
 }
 
+bool is_catching_up(const World::Instance& instance) {
+  return instance.loops && instance.loops->engine().environment().backlog.returned_at.load() != TimePoint::min();
+}
+
 std::span<const std::string> abilities(const World::Instance& instance) {
   if (!instance.loops) return {};
   return instance.loops->dispatcher().abilities();
@@ -116,7 +120,10 @@ void World::start(Instance& instance) {
                                .batch = settings_.batch,
                                .poll = std::chrono::milliseconds(0),
                                .drive = runtime::Drive::steps,
-                               .tuning = settings_.tuning});
+                               .step_limits = role.step_limits,
+                               .tuning = settings_.tuning,
+                               .notice_steps = role.notice_steps,
+                               .catches_up = settings_.catches_up});
   instance.due.fill(TimePoint{});
   instance.frozen = false;
 }
@@ -177,9 +184,10 @@ bool World::has_work(const Instance& instance, Loop loop) {
     case Loop::dispatcher:
       return next_job(instance, clock_) <= clock_.now() ||
              actor.store.has_waiting_due(actor.role.part.name(), abilities(instance)) ||
+             actor.store.has_waiting_due(runtime::notice_queue(actor.role.part.name())) ||
              broker_.has_delivery_for(actor.role.part.name() + "-");
     case Loop::sweeper:
-      return actor.store.next_timer().value_or(TimePoint::max()) <= clock_.now();
+      return actor.store.next_timer().value_or(TimePoint::max()) <= clock_.now() || is_catching_up(instance);
     case Loop::relay:
       return settings_.relays && (actor.store.unpublished() > 0 ||
                                   actor.store.has_waiting_due(runtime::export_queue(actor.role.part.name())));
@@ -239,6 +247,7 @@ std::optional<TimePoint> World::next_moment() {
     if (clock_.now() < instance->paused_until) continue;
     note(instance->due[static_cast<std::size_t>(Loop::dispatcher)]);
     note(next_job(*instance, clock_));
+    if (settings_.catches_up && has_work(*instance, Loop::sweeper)) note(clock_.now() + std::chrono::seconds(1));
     // What could be done now and is not waits for a lease, or for another try.
     const bool to_publish = has_work(*instance, Loop::relay);
     if (to_publish) note(instance->due[static_cast<std::size_t>(Loop::relay)]);

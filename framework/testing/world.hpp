@@ -34,6 +34,8 @@ class Role {
   const Topology topology;
   telemetry::Instruments instruments;
   telemetry::Log log;
+  runtime::StepLimits step_limits;
+  std::set<std::string> notice_steps;
 };
 
 /// The end of an instance, thrown where it happens. Nothing but the World catches it.
@@ -50,6 +52,7 @@ class World : public runtime::Stopper {
     runtime::Tuning tuning{};
     TimePoint beginning = VirtualClock::usual_beginning;
     bool relays = true;  ///< false: recorded events stay in the outboxes, and the caller publishes
+    bool catches_up = false;  ///< true: timers and first calls wait for earlier messages, as in production
   };
   enum class Loop { leases, dispatcher, sweeper, relay };
   static constexpr std::array all_loops{Loop::leases, Loop::dispatcher, Loop::sweeper, Loop::relay};

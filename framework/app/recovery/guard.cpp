@@ -115,6 +115,7 @@ std::string Guard::run(runtime::Service& service, const std::stop_token& stoppin
   if (std::exchange(reconnects_, reconnects) != reconnects) doubt_all();
   if (std::exchange(leads_, leads) != leads) changed_at_ = steady_clock::now();
   service.health().report("imports", service.import_failure());
+  service.health().report("webhooks", service.webhook_failure());
   next_round_ = steady_clock::now() + between_rounds;
   if (is_unchanged()) return "";
   checked_at_ = steady_clock::now();

@@ -32,6 +32,8 @@ Job::Description describe_command(const Engine::Context& context, const contract
                                   const google::protobuf::Message& command, const CommandRequest& request,
                                   const std::optional<Deadline>& timer) {
   const auto request_key = step.name + "\x1f" + request.idempotency_key;
+  using enum CommandRequest::Notice;
+  const bool is_polled = timer || request.notice == stored;
   return {.id = request_key + "\x1f" + request.hash,
           .key = key,
           .request_key = request_key,
@@ -41,8 +43,9 @@ Job::Description describe_command(const Engine::Context& context, const contract
           .log = {.saga = timer ? timer->saga_id : new_saga_id(context, step, command, request),
                   .step = step.name,
                   .trace = trace_id(request.trace_context)},
-          .isolate = timer || !step.continues.empty(),  // its wait is read from committed events
-          .start_by = timer ? Instant::max() : context.clock.steady() + request.patience};
+          .isolate = is_polled || (!step.continues.empty() && request.notice == no),
+          .start_by = is_polled ? Instant::max() : context.clock.steady() + request.patience,
+          .is_notice = request.notice != no};
 }
 
 /// Whether a step that recorded no event may have changed something.
@@ -73,6 +76,7 @@ CommandJob::CommandJob(JobSource& its_source, const Engine::Context& context, co
              .saga_id = about.log.saga,
              .traceparent = Scope().into(request_.trace_context),  // a caller cannot choose rounds or items
              .caller_traceparent = request_.caller_traceparent} {
+  if (!step.declared->continues.empty()) leave_chain();  // its wait is read from committed events
   // Two requests with one business key have the same saga id, but their calls need different keys.
   if (!step.declared->key.empty()) cause_.request = command_suffix(request_.idempotency_key);
 }
@@ -108,13 +112,16 @@ void CommandJob::request(RowRequest& rows) {
   rows.commands.push_back(call_job_);
   if (timer_) rows.timers.push_back(call_job_);
   rows.requests.push_back(name_);
+  if (!step_.declared->continues.empty() && !about.aggregates.empty() && !state.decision)
+    rows.whole_streams.insert(context_.part.stream_of(about.key));
   if (!request_.legacy_key.empty()) rows.requests.push_back({name_.scope, request_.legacy_key});
 }
 
 bool CommandJob::admit(JobRows& rows) {
   auto known = rows.responses.find({name_.scope, request_.legacy_key});
   if (known == rows.responses.end()) known = rows.responses.find(name_);
-  if (known != rows.responses.end()) {
+  is_replayed_ = known != rows.responses.end();
+  if (is_replayed_) {
     stored_ = known->second;
     refusal_.reset();
     return false;
@@ -126,7 +133,7 @@ bool CommandJob::admit(JobRows& rows) {
     refusal_ = unavailable("The client closed its connection while the request waited. Nothing was changed.");
     return false;
   }
-  return step_.declared->continues.empty() || about.aggregates.empty() || join_saga(rows.transaction);
+  return step_.declared->continues.empty() || about.aggregates.empty() || join_saga(rows);
 }
 
 bool CommandJob::join_earlier_attempt(const JobRows& rows) {
@@ -184,10 +191,12 @@ void CommandJob::leave_to_caller() {
   state.calls.command = stored.SerializeAsString();
 }
 
-bool CommandJob::join_saga(Transaction& transaction) {
+bool CommandJob::join_saga(JobRows& rows) {
+  auto& transaction = rows.transaction;
+  const auto page = rows.first_pages.try_emplace(context_.part.stream_of(about.key), History{.has_more = true}).first;
   const auto value = context_.part.key_of(*command_);
   try {
-    wait_ = find_wait(context_.part, step_, transaction, about.key, value);
+    wait_ = find_wait(context_.part, step_, transaction, about.key, value, page->second);
   } catch (...) {
     const auto failure = current_failure(step_name());
     if (failure.kind == Failure::Kind::left) {
@@ -254,7 +263,7 @@ void CommandJob::store_response(JobRows& rows, const Decision& decision) {
   } else {
     stored_ = {request_.hash, 200, std::move(body)};
   }
-  rows.new_responses[name_] = stored_;
+  rows.responses[name_] = rows.new_responses[name_] = stored_;
 }
 
 void CommandJob::record_timer(JobRows& rows, bool admitted) {

@@ -13,7 +13,7 @@ namespace quadrille::runtime {
 ///
 /// A command that has made an outside call is one run across resends: it keeps its saga id and its key. While the call
 /// is open, a timer runs it again, in case its client does not.
-class CommandJob final : public Job {
+class CommandJob : public Job {
  public:
   /// `key` names the aggregate.
   CommandJob(JobSource& its_source, const Engine::Context& context, const RetryPolicy& retry, const PlannedStep& step,
@@ -51,13 +51,19 @@ class CommandJob final : public Job {
   /// Not empty if the job was not admitted because an earlier attempt has generated this key for the aggregate.
   [[nodiscard]] const std::string& earlier_key() const { return earlier_key_; }
 
+ protected:
+  /// Its idempotency key has a stored response.
+  [[nodiscard]] bool is_replayed() const { return is_replayed_; }
+  /// The next admit() looks at the wait again.
+  void forget_refusal() { refusal_.reset(); }
+
  private:
   /// Continues an earlier attempt that has made a call. False if the job must not run.
   [[nodiscard]] bool join_earlier_attempt(const JobRows& rows);
   void store_response(JobRows& rows, const Decision& decision);
   void record_timer(JobRows& rows, bool admitted);
   /// Finds the saga that the command continues. False if the command is refused.
-  [[nodiscard]] bool join_saga(Transaction& transaction);
+  [[nodiscard]] bool join_saga(JobRows& rows);
   [[nodiscard]] http::Response unchanged() const;
 
   const Engine::Context& context_;
@@ -77,6 +83,7 @@ class CommandJob final : public Job {
   IdempotencyKeys::Entry stored_;
   std::promise<http::Response> promise_;
   bool answered_ = false;
+  bool is_replayed_ = false;
 };
 
 }  // namespace quadrille::runtime

@@ -24,6 +24,8 @@ struct CommandRequest {
   std::chrono::milliseconds patience = std::chrono::seconds(10);
   std::function<bool()> is_abandoned = {};                ///< see http::Request; may be empty
   std::function<bool(const Aggregate&)> may_access = {};  ///< see Edge::access(); empty if every caller may
+  /// A notice has no caller who could send it again.
+  enum class Notice : std::uint8_t { no, arriving, stored } notice = Notice::no;
 };
 
 /// A provider may change the body of a repeated delivery, so only its id is compared.

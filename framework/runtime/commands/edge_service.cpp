@@ -38,7 +38,7 @@ Response saga_not_found() {
 }  // namespace
 
 EdgeService::EdgeService(const Part& part, const Edge& edge, Store& store, CommandRunner& commands,
-                         NoticeWorker& notices, const Clock& clock, const telemetry::Log& log, Settings settings)
+                         NoticeIntake& notices, const Clock& clock, const telemetry::Log& log, Settings settings)
     : part_(part),
       edge_(edge),
       store_(store),
@@ -77,8 +77,9 @@ void EdgeService::serve(http::HttpServer& server) {
   for (std::set<std::string> paths; const auto& route : edge_.notices())
     if (paths.insert(route.path).second)
       server.post(route.path, guarded([this](const Request& request, MessagePtr& asked) {
-        return receive_notices(edge_, notices_, request, asked);
-      }), settings_.most_at_once);
+                    return receive_notices(edge_, notices_, request, asked);
+                  }),
+                  max_commands);
   if (!edge_.commands().empty())
     server.get_below(sagas_path, guarded([this](const Request& request, MessagePtr&) { return saga_of_caller(request); }),
                      {sagas_path, max_commands});

@@ -6,7 +6,7 @@
 #include "ports/store.hpp"
 #include "quadrille/edge.hpp"
 #include "runtime/commands/command_runner.hpp"
-#include "runtime/commands/notice_worker.hpp"
+#include "runtime/commands/notice_intake.hpp"
 #include "runtime/common/places.hpp"
 #include "runtime/steps/part.hpp"
 #include "runtime/steps/unit_of_work.hpp"
@@ -34,7 +34,7 @@ class EdgeService {
   /// Commands of one route in the engine at a time.
   static constexpr std::size_t max_commands = 96;
 
-  EdgeService(const Part& part, const Edge& edge, Store& store, CommandRunner& commands, NoticeWorker& notices,
+  EdgeService(const Part& part, const Edge& edge, Store& store, CommandRunner& commands, NoticeIntake& notices,
               const Clock& clock, const telemetry::Log& log, Settings settings);
 
   /// Registers every route. The server does not outlive this object.
@@ -60,7 +60,7 @@ class EdgeService {
   const Edge& edge_;
   Store& store_;
   CommandRunner& commands_;
-  NoticeWorker& notices_;
+  NoticeIntake& notices_;
   const Clock& clock_;
   const telemetry::Log& log_;
   const Settings settings_;

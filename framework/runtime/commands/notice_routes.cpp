@@ -51,6 +51,7 @@ Notice read_notice(const Part& part, const Edge::NoticeRoute& route, const Webho
     throw JsonError("its key field is empty, or has control characters or spaces at its ends");
   return {.step = &step,
           .command = command.SerializeAsString(),
+          .value = part.key_of(command),
           .idempotency_key = webhook_key(route.path, id),
           .keep = options.keep,
           .may_be_dropped = options.may_be_dropped};
@@ -82,9 +83,9 @@ void check_notice_routes(const Part& part, const Edge& edge) {
   }
 }
 
-http::Response receive_notices(const Edge& edge, NoticeWorker& worker, const http::Request& request,
+http::Response receive_notices(const Edge& edge, NoticeIntake& intake, const http::Request& request,
                                MessagePtr& command) {
-  const auto& context = worker.context();
+  const auto& context = intake.context();
   const auto refuse = [&](const char* result, http::Response response, const std::string& cause) {
     context.instruments.metrics.add(telemetry::Counter::notices, {result});
     context.log.warn("a request to " + request.path + " was refused: " + cause);
@@ -93,6 +94,7 @@ http::Response receive_notices(const Edge& edge, NoticeWorker& worker, const htt
   std::vector<const Edge::NoticeRoute*> routes;
   for (const auto& route : edge.notices())
     if (route.path == request.path && route.options.verify({request.headers, request.body})) routes.push_back(&route);
+  intake.health().note_verification(request.path, !routes.empty(), context.clock.now());
   if (routes.empty())
     return refuse("unverified", invalid_signature(),
                   "its signature is invalid; check the secret and this machine's clock");
@@ -125,7 +127,7 @@ http::Response receive_notices(const Edge& edge, NoticeWorker& worker, const htt
   std::vector<Notice> notices;
   notices.reserve(by_element.size());
   for (auto& [index, notice] : by_element) notices.push_back(std::move(notice));
-  if (!worker.accept(notices)) return unavailable("Too many notices are stored. Send this one again later.");
+  if (!intake.accept(notices)) return unavailable("Too many notices are stored. Send this one again later.");
   if (problem) return *problem;
   if (notices.empty()) context.instruments.metrics.add(telemetry::Counter::notices, {"ignored"});
   return {200, http::json_object({{"notice", notices.empty() ? "ignored" : "accepted"}}), "application/json", {}};

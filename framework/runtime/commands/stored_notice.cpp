@@ -4,6 +4,7 @@
 #include "core/sha256.hpp"
 #include "core/time_text.hpp"
 #include "core/uuid.hpp"
+#include "runtime/steps/notice_waits.hpp"
 #include "telemetry/sampler.hpp"
 
 namespace quadrille::runtime {
@@ -14,10 +15,6 @@ constexpr const char* notice_keep_header = "Quadrille-Notice-Keep-Until";
 constexpr const char* notice_drop_header = "Quadrille-Notice-May-Be-Dropped";
 
 }  // namespace
-
-StreamName notice_stream(const std::string& step, const std::string& value) {
-  return {step, value.size() <= longest_header / 2 ? value : sha256(value)};
-}
 
 WaitingMessage notice_row(const Part& part, const Notice& notice, TimePoint now, std::size_t position) {
   const auto& step = *notice.step->declared;

@@ -6,7 +6,7 @@
 
 namespace quadrille::runtime {
 
-/// The reasons of a notice that has not failed. The first holds until a try has ended.
+/// The reasons of a notice that has not failed.
 inline constexpr const char* notice_is_due = "waits for its turn";
 inline constexpr const char* notice_is_early = "waits for its saga";
 
@@ -14,6 +14,7 @@ inline constexpr const char* notice_is_early = "waits for its saga";
 struct Notice {
   const PlannedStep* step = nullptr;
   std::string command;  ///< serialized
+  std::string value;    ///< of its key field
   std::string idempotency_key;
   std::chrono::seconds keep{};
   bool may_be_dropped = false;
@@ -25,9 +26,6 @@ struct Notice {
 [[nodiscard]] WaitingMessage notice_row(const Part& part, const Notice& notice, TimePoint now, std::size_t position);
 /// The version of a parked notice. It is the last of its stream, so that it does not hold up a later payment.
 inline constexpr std::uint64_t parked_notice_version = std::uint64_t{1} << 62U;
-
-/// Where the notices of a step are found by the content of their key field.
-[[nodiscard]] StreamName notice_stream(const std::string& step, const std::string& value);
 
 /// What a row of notice_row() holds besides its command.
 struct NoticeTerms {

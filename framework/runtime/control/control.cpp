@@ -89,7 +89,7 @@ Control::Control(const Part& part, Store& store, OutboxSource& source, Broker& b
       log_(log),
       instance_(std::move(instance)),
       started_at_(clock.now()),
-      desk_({part.name(), part.fingerprint()}, store, clock, part.orchestrates()),
+      desk_({part.name(), part.fingerprint()}, store, clock, part.orchestrates(), instance_.backlog),
       database_(part.name(), store, source, part.outages(), clock) {
   serve(control_subject(part.name()), part.name(), Asked::participant);
   serve(instances_subject, "", Asked::instances);

@@ -28,6 +28,7 @@ class Control {
     std::string name;
     RelayKind relay = RelayKind::polling;
     Layout layout;
+    const BacklogMark* backlog = nullptr;
   };
   /// Everything it is given outlives it.
   Control(const Part& part, Store& store, OutboxSource& source, Broker& broker, const LeaseKeeper& leases,

@@ -15,12 +15,12 @@ namespace quadrille::runtime {
 class Desk {
  public:
   /// `conducts`: the participant conducts a saga, and so knows itself how to give it up.
-  Desk(Speaker speaker, Store& store, const Clock& clock, bool conducts = false)
+  Desk(Speaker speaker, Store& store, const Clock& clock, bool conducts = false, const BacklogMark* backlog = nullptr)
       : speaker_(std::move(speaker)),
         store_(store),
         clock_(clock),
         conducts_(conducts),
-        questions_(speaker_.participant, store) {}
+        questions_(speaker_.participant, store, backlog) {}
 
   /// Failures are answers.
   void answer(const control::v1::Ask& ask, control::v1::Answer& answer) const;

@@ -17,7 +17,7 @@ struct HealthCheck {
   bool needs_broker = false;
 };
 
-constexpr std::array<HealthCheck, 15> health_checks{{{"database", true},
+constexpr std::array<HealthCheck, 16> health_checks{{{"database", true},
                                                      {"broker", true, true},
                                                      {"topology", true, true},
                                                      {"leases", true},
@@ -30,6 +30,7 @@ constexpr std::array<HealthCheck, 15> health_checks{{{"database", true},
                                                      {"timers", false},
                                                      {"slot", false},
                                                      {"imports", false},
+                                                     {"webhooks", false},
                                                      {"snapshot", false},
                                                      {"stream", false}}};
 

@@ -6,6 +6,7 @@
 #include "runtime/control/control_messages.hpp"
 #include "runtime/steps/exports.hpp"
 #include "runtime/steps/supervision.hpp"
+#include "runtime/timers/timer_rule.hpp"
 
 #include <algorithm>
 #include <map>
@@ -102,10 +103,11 @@ control::v1::Located Questions::locate(const control::v1::Locate& asked) const {
   if (asked.event_id_size() > most_events)
     throw Refusal(Why::REFUSED, "Locate names more than " + std::to_string(most_events) + " events; split the request");
   check_text(asked.saga_id(), "saga_id");
+  const auto now = store_.now();
   const auto transaction = store_.begin();
   control::v1::Located located;
   if (!asked.event_id().empty()) locate_events(asked, *transaction, located);
-  if (!asked.saga_id().empty()) locate_saga(asked.saga_id(), *transaction, located);
+  if (!asked.saga_id().empty()) locate_saga(asked.saga_id(), now, *transaction, located);
   return located;
 }
 
@@ -133,7 +135,8 @@ void Questions::locate_events(const control::v1::Locate& asked, Transaction& tra
   for (auto& [id, place] : places) *located.add_event() = std::move(place);
 }
 
-void Questions::locate_saga(const std::string& saga_id, Transaction& transaction, control::v1::Located& located) const {
+void Questions::locate_saga(const std::string& saga_id, TimePoint now, Transaction& transaction,
+                            control::v1::Located& located) const {
   for (const auto& message : look(transaction, {.saga_id = saga_id, .needs_payloads = false}, most_of_a_saga))
     *located.add_waiting() = summary_of(message);
   for (const auto& call : transaction.calls().of_saga(saga_id, "", "")) {
@@ -144,12 +147,19 @@ void Questions::locate_saga(const std::string& saga_id, Transaction& transaction
     else if (call.is_open())
       describe_call(transaction, participant_, call, *located.add_answered_call());
   }
-  for (const auto& deadline : transaction.deadlines().armed(saga_id, most_of_a_saga)) {
+  const auto timers = transaction.deadlines().armed(saga_id, most_of_a_saga);
+  const auto received_until = backlog_ == nullptr ? TimePoint::max() : backlog_->received_until.load();
+  std::vector<WaitingMessage> pending;
+  if (!timers.empty() && timers.front().due_at <= now) pending = messages_before(timers, transaction, participant_, {});
+  for (const auto& deadline : timers) {
     auto& armed = *located.add_deadline();
     armed.set_step(deadline.step);
     armed.set_key(deadline.key);
     *armed.mutable_due_at() = to_timestamp(deadline.due_at);
     armed.set_attempts(deadline.attempts);
+    const auto hold = deadline.due_at <= now ? what_holds(deadline, received_until, pending) : std::nullopt;
+    if (hold && hold->message != nullptr) *armed.mutable_held_by() = summary_of(*hold->message);
+    armed.set_awaits_broker(hold && hold->message == nullptr);
   }
 }
 

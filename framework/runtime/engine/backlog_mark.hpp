@@ -12,6 +12,8 @@ namespace quadrille::runtime {
 struct BacklogMark {
   /// When this instance started or was last without the broker, until it has caught up.
   std::atomic<TimePoint> returned_at{TimePoint::min()};
+  /// All that the broker held at this time is handled or pending. It moves only while a timer waits for that.
+  std::atomic<TimePoint> received_until{};
 
   /// How long a step waits before its first outside call, if its trigger was recorded at that time. Mostly zero.
   [[nodiscard]] std::chrono::milliseconds call_wait(TimePoint recorded_at, TimePoint now) const {

@@ -29,7 +29,8 @@ Engine::Engine(Context context, Settings settings)
                    settings_.limits,
                    settings_.step_limits,
                    std::clamp(settings_.max_attempts, 2U, 5U),
-                   std::max(1, settings_.database_connections - tuning_.reserved_connections)},
+                   std::max(1, settings_.database_connections - tuning_.reserved_connections),
+                   {context_.part, settings_.notice_steps}},
       profiles_(settings_.step_limits, tuning_, std::max(1, environment_.step_connections / 2)),
       scheduler_(profiles_) {
   for (const auto& [name, limit] : settings_.step_limits) {
@@ -66,9 +67,37 @@ bool Engine::await_room(const JobSource& source, std::chrono::milliseconds timeo
   return settings_.drive == Drive::steps || changed_.wait_for(lock, timeout, has_room);
 }
 
-std::vector<JobPtr> Engine::withdraw_held_up(const std::function<bool(const Job&)>& matches) {
+std::vector<JobPtr> Engine::withdraw_held_up(std::chrono::milliseconds time,
+                                             const std::function<bool(const Job&)>& matches) {
   const std::scoped_lock lock(mutex_);
-  return scheduler_.remove_held_up(context_.clock.steady() - std::chrono::seconds(1), matches);
+  if (!last_error_.empty()) return {};  // they wait for the database, and could not be stored either
+  return scheduler_.remove_held_up(context_.clock.steady() - time, matches);
+}
+
+std::vector<JobPtr> Engine::slow_jobs(std::chrono::milliseconds time) const {
+  const std::scoped_lock lock(mutex_);
+  const auto since = context_.clock.steady() - time;
+  auto jobs = last_error_.empty() ? scheduler_.delayed(since) : std::vector<JobPtr>();
+  for (const auto& task : tasks_)
+    if (task.run != nullptr && task.run->began <= since) jobs.push_back(task.run->job);
+  return jobs;
+}
+
+std::map<std::string, std::size_t> Engine::room_for_backlog() {
+  const std::scoped_lock lock(mutex_);
+  auto ready = scheduler_.ready_backlog(context_.clock.steady());
+  std::map<std::string, std::size_t> room;
+  for (const auto& [step, limit] : settings_.step_limits) {
+    const auto rate = profiles_.rate_of(step);
+    const auto soon = rate > 0 ? static_cast<std::size_t>(rate) + 1 : 2 * settings_.batch;
+    room[step] = 2 * ready[step] > soon ? 0 : soon - ready[step];  // few large polls instead of many small ones
+  }
+  return room;
+}
+
+bool Engine::may_take_long(const Job& job) {
+  const std::scoped_lock lock(mutex_);
+  return profiles_.has_limit(job.about.steps) || profiles_.habits_of(job).is_slow;
 }
 
 void Engine::share_rates(double of_partitions) {
@@ -238,7 +267,7 @@ void Engine::settle(std::span<const JobPtr> jobs) {
       state.not_before = context_.clock.steady() +
                          (job->source.traits.durable ? while_blocked : while_caller_waits).delay(++state.delays);
     if (state.failure && state.failure->kind == Failure::Kind::fatal && job->source.traits.durable &&
-        !state.cancelled) {
+        !state.cancelled && !job->about.is_notice) {
       context_.stopper.stop_because(state.failure->reason);
       state.cancelled = true;
       const std::scoped_lock lock(mutex_);
@@ -264,6 +293,7 @@ void Engine::settle(std::span<const JobPtr> jobs) {
 }
 
 void Engine::notify_sources(std::vector<JobPtr> jobs) {
+  for (const auto& job : jobs) job->finished();
   for (auto first = jobs.begin(); first != jobs.end();) {
     auto& source = (*first)->source;
     const auto last = std::partition(first, jobs.end(), [&](const JobPtr& job) { return &job->source == &source; });

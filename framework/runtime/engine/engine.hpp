@@ -26,6 +26,9 @@ class Engine {
     Limits limits;
     StepLimits step_limits;
     Drive drive = Drive::threads;
+    std::set<std::string> notice_steps{};  ///< that have a route of Edge::notice()
+    /// False in the test kit, whose timers and first calls never wait for the broker's messages.
+    bool catches_up = true;
   };
   /// What the engine and its sources work with. Everything outlives them.
   struct Context {
@@ -47,8 +50,15 @@ class Engine {
   void submit(std::vector<JobPtr> jobs);
   /// Waits until the queues have room for another batch of the source's jobs. False after the timeout.
   [[nodiscard]] bool await_room(const JobSource& source, std::chrono::milliseconds timeout);
-  /// Hands back matching jobs that have waited a second for a limit or for their key, and have not begun.
-  [[nodiscard]] std::vector<JobPtr> withdraw_held_up(const std::function<bool(const Job&)>& matches);
+  /// Hands back matching jobs that have waited this long for a limit or for their key, and have not begun.
+  [[nodiscard]] std::vector<JobPtr> withdraw_held_up(std::chrono::milliseconds time,
+                                                     const std::function<bool(const Job&)>& matches);
+  /// The jobs that have run, or have been delayed, for this long. They stay in the engine.
+  [[nodiscard]] std::vector<JobPtr> slow_jobs(std::chrono::milliseconds time) const;
+  /// For each step with a limit: how many more pending messages it can start soon.
+  [[nodiscard]] std::map<std::string, std::size_t> room_for_backlog();
+  /// Whether the job's steps have a limit, make calls or take long.
+  [[nodiscard]] bool may_take_long(const Job& job);
   /// Divides each total rate among the instances: for a step that a message starts by their share of the partitions,
   /// and for any other step evenly.
   void share_rates(double of_partitions);

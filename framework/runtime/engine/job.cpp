@@ -1,5 +1,7 @@
 #include "runtime/engine/job.hpp"
 
+#include "runtime/steps/step_recorder.hpp"
+
 #include <cassert>
 
 namespace quadrille::runtime {
@@ -24,6 +26,22 @@ namespace {
 }
 
 }  // namespace
+
+const std::optional<WaitingMessage>& JobRows::find_pending(const PendingName& name) {
+  if (!pending.contains(name)) pending[name] = transaction.pending().find_waiting(name.first, name.second);
+  return pending.at(name);
+}
+
+void JobRows::remove_pending(const PendingName& name) {
+  transaction.pending().remove_waiting(name.first, std::span(&name.second, 1));
+  pending[name].reset();
+}
+
+bool Job::was_skipped() const {
+  // The step of a notice runs even if it is then overruled.
+  return state.decision && !about.is_notice &&
+         std::ranges::none_of(state.decision->tally.runs, [](const auto& run) { return run->objection.empty(); });
+}
 
 void Job::enter(Stage next) {
   assert(may_follow(next, stage_));

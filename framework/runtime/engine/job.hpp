@@ -33,6 +33,9 @@ struct RowRequest {
   std::vector<std::string> timers;
   std::vector<IdempotencyKeys::Name> requests;
   std::vector<std::string> commands;  ///< whose calls are needed
+  std::set<PendingName> pending;
+  std::set<StreamName> whole_streams;  ///< of aggregates, from their first event
+  std::set<StreamName> notice_streams;
 };
 
 /// The open transaction as its jobs see it.
@@ -46,10 +49,18 @@ struct JobRows {
   std::map<std::string, Deadline> timers;  ///< by id
   IdempotencyKeys::Entries responses;
   std::vector<CallRecord> calls;  ///< Calls::of_jobs()
+  std::map<PendingName, std::optional<WaitingMessage>> pending;
+  std::map<StreamName, History> first_pages;  ///< of RowRequest::whole_streams
+  std::map<StreamName, std::uint64_t> oldest_notices;
   // Written together after the last job.
   std::vector<WaitingMessage> new_pending;
+  std::vector<WaitingMessage> new_notices;
   IdempotencyKeys::Entries new_responses;
   IdempotencyKeys::Entries executed_commands;  ///< of orchestrators
+
+  /// Locked until the transaction ends. A row that no job has requested costs a round trip.
+  [[nodiscard]] const std::optional<WaitingMessage>& find_pending(const PendingName& name);
+  void remove_pending(const PendingName& name);
 };
 
 /// What the steps of a run have left to the transaction that commits them.
@@ -58,6 +69,7 @@ struct Deferred {
   /// In the order of the steps, each with the result that they have relied on.
   std::vector<std::variant<ResourceUse, DeferredStatement, EndOfStep>> changes;
   std::vector<std::function<void(Transaction&)>> writes;  ///< see StepDatabase::write()
+  std::vector<SagaRecords::Correlation> correlations;
 };
 
 /// What Step::log() was given. Each function writes one line.
@@ -87,7 +99,8 @@ class JobSource {
     const char* label;  ///< in metrics
     FaultPoint before_commit;
     FaultPoint after_commit;
-    bool durable = true;  ///< false: a caller waits, and receives errors instead of retries
+    bool durable = true;      ///< false: a caller waits, and receives errors instead of retries
+    bool is_backlog = false;  ///< its jobs go first within a step limit
   };
   explicit JobSource(Traits its_traits) : traits(its_traits) {}
   virtual ~JobSource() = default;
@@ -115,6 +128,9 @@ class Job {
     std::string command_key{};          ///< of an orchestrator's command
     FanOutItem item{};
     bool may_wait = false;  ///< it only advances a stream's version, which needs no run and is not urgent
+    StreamName stream{};    ///< of its event
+    bool compensates = false;
+    bool is_notice = false;
   };
   /// What its runs have found. Belongs to the thread that has taken the job from the scheduler.
   struct State {
@@ -181,9 +197,12 @@ class Job {
   [[nodiscard]] virtual std::string shown(std::string error) const { return error; }
   /// The job will not run. It may stay in the engine until its attempt is removed.
   virtual void cancelled() {}
+  /// The engine is done with the job. Its source learns that next.
+  virtual void finished() {}
 
   [[nodiscard]] std::string step_name() const { return about.steps.empty() ? "" : *about.steps.begin(); }
-  /// The step under which its row is polled.
+  /// The id of its row, and the step under which that is polled.
+  [[nodiscard]] virtual const std::string& polled_id() const { return call_job(); }
   [[nodiscard]] virtual std::string polled_step() const { return step_name(); }
   /// Its key and the keys of its aggregates. No other job works on one of them at the same time.
   [[nodiscard]] std::vector<std::string_view> keys() const {
@@ -195,6 +214,8 @@ class Job {
     return !state.decision && !state.failure && !state.cancelled && !state.not_admitted;
   }
 
+  /// A rule has kept all its steps from running.
+  [[nodiscard]] bool was_skipped() const;
   [[nodiscard]] Stage stage() const { return stage_; }
   [[nodiscard]] bool is_loading() const { return stage_ == Stage::loading || stage_ == Stage::attempting; }
   /// Asserts that the stage may follow the current one.
@@ -223,6 +244,8 @@ class Job {
   JobSource& source;
   const Description about;
   State state;
+  /// Its message has been stored as pending while it ran. Its commit has to find and remove that copy.
+  std::atomic<bool> has_copy = false;
 
  private:
   void discard_result();

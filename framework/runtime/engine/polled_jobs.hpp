@@ -30,14 +30,14 @@ class PolledJobs {
   void add(std::span<const JobPtr> jobs) {
     const std::scoped_lock lock(mutex_);
     for (const auto& job : jobs) {
-      jobs_[job->call_job()] = job->polled_step();
+      jobs_[job->polled_id()] = job->polled_step();
       bytes_[job->polled_step()] += job->about.bytes;
     }
   }
   void remove(std::span<const JobPtr> jobs) {
     const std::scoped_lock lock(mutex_);
     for (const auto& job : jobs) {
-      jobs_.erase(job->call_job());
+      jobs_.erase(job->polled_id());
       bytes_[job->polled_step()] -= job->about.bytes;
       if (const auto& failure = job->state.failure; failure && failure->kind == Failure::Kind::left) note_left();
     }

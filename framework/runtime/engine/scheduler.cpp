@@ -10,8 +10,20 @@ void Scheduler::add(JobPtr job, Instant now) {
   ++size_;
   ++load.jobs;
   load.bytes += job->about.bytes;
-  queue.entries.push_back({std::move(job), now});
-  if (queue.entries.size() == 1) make_idle(queue);
+  const auto gives_way = [&](const Entry& other) {
+    const auto& about = other.job->about;
+    return job->about.compensates && !about.compensates && !about.stream.category.empty() &&
+           about.stream != job->about.stream && !other.taken && !other.has_keys && other.job->needs_run() &&
+           (about.steps.empty() || profiles_.has_limit(about.steps));
+  };
+  auto place = std::find_if_not(queue.entries.rbegin(), queue.entries.rend(), gives_way).base();
+  while (place != queue.entries.end() && place->job->about.steps.empty()) ++place;
+  const bool leads = place == queue.entries.begin();
+  queue.entries.insert(place, {std::move(job), now});
+  if (!leads) return;
+  if (queue.is_idle)
+    for (auto& lane : lanes_) lane.queues.remove(&queue);
+  make_idle(queue);
 }
 
 void Scheduler::make_idle(Queue& queue) {
@@ -41,9 +53,20 @@ std::vector<JobPtr> Scheduler::take(const Demand& demand, Instant now) {
   std::map<std::uint64_t, std::vector<JobPtr>> taken;
   auto left = demand;
   std::size_t bytes = 0;
+  const auto follows_backlog = [&](const Lane& lane) {
+    const auto is_its_backlog = [&](const Cursor& other) {
+      return other.lane->source->traits.is_backlog && other.lane->steps == lane.steps;
+    };
+    return !lane.source->traits.is_backlog && lane.work == Lane::Work::run && profiles_.has_limit(lane.steps) &&
+           std::ranges::any_of(cursors, is_its_backlog);
+  };
   while (!cursors.empty() && bytes < tuning_.max_batch_bytes && left.max_jobs > 0 &&
          taken.size() < tuning_.max_batch_keys) {
     auto& [lane, next] = cursors.front();
+    if (follows_backlog(*lane)) {
+      cursors.splice(cursors.end(), cursors, cursors.begin());
+      continue;
+    }
     auto& queue = **next;
     std::vector<JobPtr> jobs;
     const bool is_other_key = !demand.only_key.empty() && demand.only_key != queue.entries.front().job->about.key;
@@ -132,7 +155,7 @@ void Scheduler::settle(std::span<const JobPtr> jobs) {
     const auto place = queues_.find(job->about.key);
     auto& queue = place->second;
     const auto entry = std::ranges::find(queue.entries, job, &Entry::job);
-    if (std::exchange(entry->reserved, false)) profiles_.release(*job, job->state.has_attempt);
+    if (std::exchange(entry->reserved, false)) profiles_.release(*job, job->state.has_attempt && !job->was_skipped());
     entry->taken = false;
     if (job->stage() == Stage::done) erase(queue, entry);
     if (std::ranges::count(changed, place) == 0) changed.push_back(place);
@@ -210,6 +233,28 @@ std::vector<JobPtr> Scheduler::remove_held_up(Instant since, const std::function
   }
   if (!removed.empty()) rebuild_lanes();
   return removed;
+}
+
+std::vector<JobPtr> Scheduler::delayed(Instant since) const {
+  std::vector<JobPtr> jobs;
+  for (const auto& [key, queue] : queues_)
+    if (const auto& head = queue.entries.front();
+        !head.taken && head.added <= since && head.job->state.not_before > since)
+      jobs.push_back(head.job);
+  return jobs;
+}
+
+std::map<std::string, std::size_t> Scheduler::ready_backlog(Instant now) const {
+  const auto is_ready = [&](const Queue* queue) {
+    const auto& head = queue->entries.front();
+    return head.job->state.not_before <= now && !head.job->state.is_blocked &&
+           may_take_keys(head, KeyUse::Purpose::alone);
+  };
+  std::map<std::string, std::size_t> counts;
+  for (const auto& lane : lanes_)
+    if (lane.source->traits.is_backlog && lane.work == Lane::Work::run)
+      for (const auto& step : lane.steps) counts[step] += std::ranges::count_if(lane.queues, is_ready);
+  return counts;
 }
 
 /// A queue that has lost its first job may belong to another lane now.

@@ -22,6 +22,7 @@ class Scheduler {
  public:
   explicit Scheduler(StepProfiles& profiles) : profiles_(profiles) {}
 
+  /// A compensation goes before the events of other streams that only wait for a step limit, so that they are skipped.
   void add(JobPtr job, Instant now = {});
   struct Demand {
     std::size_t max_jobs = 1;
@@ -39,6 +40,10 @@ class Scheduler {
   /// limit or for its key. Each queue's jobs stay in order.
   [[nodiscard]] std::vector<JobPtr> remove_held_up(Instant since, const std::function<bool(const Job&)>& matches);
 
+  /// The jobs that have been delayed or blocked since they were added before that time.
+  [[nodiscard]] std::vector<JobPtr> delayed(Instant since) const;
+  /// For each step, the jobs of the backlog that could start now if it had no limit.
+  [[nodiscard]] std::map<std::string, std::size_t> ready_backlog(Instant now) const;
   /// False while only a few jobs could start, and all of them may still wait for a batch that is needed anyway.
   /// That holds for events that start no step, and for jobs that would only join a queue for connections.
   [[nodiscard]] bool needs_batch(std::size_t batch_size, Instant now, ConnectionQueues queues = {}) const;

@@ -7,6 +7,7 @@
 #include "runtime/engine/key_guard.hpp"
 #include "runtime/fencing/lease_keeper.hpp"
 #include "runtime/steps/event_handler.hpp"
+#include "runtime/steps/notice_waits.hpp"
 
 namespace quadrille::runtime {
 
@@ -22,12 +23,14 @@ struct StepEnvironment {
   const StepLimits step_limits;
   const std::uint32_t max_crashes;
   const int step_connections;
+  NoticeWaits notice_waits;
   // The workers' shares of the connections. Slow steps leave one for other SQL, and SQL one for the framework.
   Places slow_connections{step_connections};
   Places sql_connections{step_connections + 1};
   Places reading_connections{1};
   KnownStatements slow_statements;
   KnownStatements rejected_statements;
+  KnownStatements fruitless_writes;  ///< with their parameters; they have lately changed no row
   KnownQueries queries;
   BacklogMark backlog;
   Orphans orphans;

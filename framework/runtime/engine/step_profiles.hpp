@@ -19,6 +19,11 @@ class StepProfiles {
   [[nodiscard]] bool expects_own_transaction(const Job& job) {
     return std::ranges::any_of(job.about.steps, [this](const auto& step) { return of(step).runs_under_attempt > 0; });
   }
+  [[nodiscard]] bool has_limit(const std::set<std::string>& steps) {
+    return std::ranges::any_of(steps, [this](const auto& step) { return of(step).has_limit; });
+  }
+  /// The starts per second that this instance has, or 0 without such a limit.
+  [[nodiscard]] double rate_of(const std::string& step) { return of(step).limit.rate; }
   struct Habits {
     bool is_slow = false;  ///< it calls, or takes long in its own code
     EarlyLocks early_locks;

@@ -1,6 +1,6 @@
 #include "runtime/engine/step_run.hpp"
 
-#include "core/text.hpp"
+#include "core/utf8.hpp"
 #include "runtime/engine/crash_witness.hpp"
 #include "runtime/steps/step_recorder.hpp"
 

@@ -51,6 +51,7 @@ class StepSession final : public StepDatabase {
   void write(const std::function<void(Transaction&)>& operation) override {
     result_.deferred.writes.push_back(operation);
   }
+  void correlate(const SagaRecords::Correlation& one) override { result_.deferred.correlations.push_back(one); }
   void log(std::function<void()> write_line) override;
   void defer_nothing() override;
   void before_outside_call() override;

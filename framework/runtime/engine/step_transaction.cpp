@@ -4,6 +4,7 @@
 #include "core/key.hpp"
 #include "runtime/engine/failed_attempt.hpp"
 #include "runtime/engine/step_profiles.hpp"
+#include "runtime/steps/exports.hpp"
 #include "runtime/steps/personal_text.hpp"
 #include "runtime/steps/step_recorder.hpp"
 
@@ -97,88 +98,6 @@ void StepTransaction::select(KeyGuard& guard) {
     if (state.mark) decisions.insert(state.mark);
     return false;
   });
-}
-
-JobRows StepTransaction::read(Transaction& transaction, UnitOfWork& unit, TimePoint now) {
-  RowRequest request;
-  std::vector<Lease> leases;
-  std::set<std::string> keys;
-  std::vector<std::string_view> claiming;
-  std::vector<std::string> call_keys;
-  for (const auto& job : jobs_) {
-    auto& state = job->state;
-    // A committed attempt fences its job, so a call in flight is recorded even after its partition has moved.
-    if (const auto& name = job->about.lease;
-        !name.empty() && !state.has_attempt && std::ranges::find(leases, name, &Lease::name) == leases.end()) {
-      const auto lease = environment_.leases.held(name);
-      state.cancelled |= !lease;
-      if (lease) leases.push_back(*lease);
-    }
-    if (state.cancelled) {
-      job->enter(Stage::committing);
-      continue;
-    }
-    const auto claims = request.claims.size();
-    job->request(request);
-    if (request.claims.size() > claims) claiming.push_back(job->about.key);
-    for (const auto& key : job->about.aggregates) call_keys.push_back(index_key(key));
-    if (job->is_loading()) keys.insert(job->about.aggregates.begin(), job->about.aggregates.end());
-    if (state.decision)
-      for (const auto& [stream, version] : state.decision->based_on) versions_.emplace(stream, version);
-  }
-  std::unique_lock cache(environment_.cache_mutex);
-  auto aggregates = unit.recall(keys, environment_.cache);
-  cache.unlock();
-  for (const auto& rest : aggregates) to_load_.emplace(rest.stream.key, rest);
-  for (const auto& [stream, version] : versions_) aggregates.push_back({stream, version});
-  const auto& part = environment_.part;
-  const std::vector<StreamName> streams(request.streams.begin(), request.streams.end());
-  auto start =
-      transaction.start_batch({leases, environment_.leases.owner(), part.name(), request.claims, streams, aggregates,
-                               part.snapshot_shape(), environment_.handler.heard_types(), call_keys, request.commands});
-  if (!start.leases_held) throw Error(Disposition::retry, "the lease of a partition has moved to another instance");
-  if (!claiming.empty())
-    fault_point(FaultPoint::claimed, [&](const auto& key) { return std::ranges::count(claiming, key) > 0; });
-  histories_ = std::move(start.histories);
-  JobRows rows{transaction,
-               {part.name(), part.fingerprint()},
-               now,
-               unit.tally(),
-               Gate(transaction, part.name(), std::move(start.applied), std::move(start.waiting)),
-               std::move(start.claimed)};
-  rows.calls = std::move(start.calls);
-  if (!request.timers.empty())
-    for (const auto& timer : transaction.deadlines().find(request.timers)) rows.timers[timer.id] = timer;
-  if (!request.requests.empty()) rows.responses = transaction.idempotency().find(request.requests);
-  return rows;
-}
-
-JobRows StepTransaction::assume(Transaction& transaction, UnitOfWork& unit, TimePoint now) {
-  const auto& part = environment_.part;
-  const auto& job = jobs_.front();
-  JobRows rows{
-      transaction,
-      {part.name(), part.fingerprint()},
-      now,
-      unit.tally(),
-      Gate(transaction, part.name(), job->state.admitted_at.value_or(std::map<StreamName, std::uint64_t>()), {})};
-  rows.calls = job->state.calls.records;
-  assume_claimed(jobs_, rows);
-  return rows;
-}
-
-void StepTransaction::assume_claimed(std::span<const JobPtr> decided, JobRows& rows) {
-  RowRequest request;
-  for (const auto& job : decided) {
-    if (const auto& decision = job->state.decision)
-      for (const auto& [stream, version] : decision->based_on) versions_.emplace(stream, version);
-    const auto claims = request.claims.size();
-    job->request(request);
-    if (request.claims.size() > claims)
-      fault_point(FaultPoint::claimed, [&](const auto& key) { return key == job->about.key; });
-  }
-  rows.claimed.assign(request.claims.size(), true);
-  last_claims_ = std::move(request.claims);
 }
 
 void StepTransaction::carry_out(std::span<const JobPtr> jobs, JobRows& rows, UnitOfWork& unit, KeyGuard& guard) {
@@ -317,6 +236,11 @@ bool StepTransaction::adopt(const JobPtr& job, const Decision& decision, JobRows
   if (blames && job != jobs_.front()) unit.flush();  // a fault in the writes of earlier jobs is not this job's
   try {
     for (const auto& write : state.deferred.writes) write(rows.transaction);
+    for (const auto& correlation : state.deferred.correlations)
+      if (state.contentions > 0)  // its value may have failed the last commit
+        OpenTransaction(rows.transaction).correlate(correlation);
+      else
+        correlations_.push_back(correlation);
     unit.adopt(decision);
     unit.restore(std::exchange(state.aggregates, {}));
     if (blames) unit.flush();
@@ -334,6 +258,7 @@ bool StepTransaction::adopt(const JobPtr& job, const Decision& decision, JobRows
     return false;
   }
   adopted_.insert(state.mark);
+  for (const auto& event : decision.events) environment_.notice_waits.add_opened(event, opened_waits_);
   for (const auto& event : decision.events) versions_[event.stream] = event.version;
   return true;
 }
@@ -365,6 +290,10 @@ void StepTransaction::commit(JobRows& rows, UnitOfWork& unit) {
     if (!rows.new_responses.empty()) transaction.idempotency().put(rows.new_responses, response_retention);
     if (!rows.executed_commands.empty())
       transaction.idempotency().put(rows.executed_commands, executed_command_retention);
+    if (!correlations_.empty()) transaction.sagas().correlate_last(correlations_, all_bound_);
+    const auto notices = notice_queue(environment_.part.name());
+    if (!rows.new_notices.empty()) transaction.pending().put_waiting(notices, rows.new_notices);
+    if (!opened_waits_.empty()) transaction.pending().wake_notices(notices, opened_waits_);
     // Last, because other transactions wait for these rows.
     if (!resources_->settlement().resources.empty()) transaction.quantities().write(resources_->settlement());
     reach(&JobSource::Traits::before_commit);
@@ -372,6 +301,7 @@ void StepTransaction::commit(JobRows& rows, UnitOfWork& unit) {
     reach(&JobSource::Traits::after_commit);
     result_.committed = true;
     resources_->committed();
+    if (all_bound_) environment_.notice_waits.remember(correlations_);
     result_.tally = std::move(unit.tally());
   }
   for (const auto& mark : adopted_) *mark = true;

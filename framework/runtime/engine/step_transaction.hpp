@@ -50,7 +50,7 @@ class StepTransaction {
   StepEnvironment& environment_;
   std::vector<JobPtr>& jobs_;
   const StepSession::OwnTransaction* const own_;
-  const bool is_optimistic_ = own_ != nullptr && own_->is_optimistic;
+  const bool is_optimistic_ = own_ != nullptr && own_->is_optimistic && !jobs_.front()->has_copy;
   std::map<StreamName, std::uint64_t> versions_;  ///< of the decisions' aggregates, with the events so far
   std::multimap<std::string, StreamRest> to_load_;
   std::map<StreamName, History> histories_;
@@ -60,6 +60,9 @@ class StepTransaction {
   std::vector<std::pair<std::string, JobPtr>> resource_users_;
   std::vector<const DeferredStatement*> statements_;
   std::vector<JobPtr> authors_;  ///< of these
+  std::vector<SagaRecords::Correlation> correlations_;
+  bool all_bound_ = false;                          ///< of these
+  std::map<StreamName, std::string> opened_waits_;  ///< see NoticeWaits::add_opened()
   bool reached_commit_ = false;
   Result result_;
 };

@@ -21,6 +21,9 @@ struct Tuning {
   Milliseconds second_batch_after{500};     ///< concurrent batches would wait for each other's resources
   Milliseconds idle_event_wait{50};         ///< jobs that need no batch yet wait this long for one,
   std::size_t enough_idle_events = 32;      ///< or for this number, which is below a consumer's window
+  Milliseconds backlog_after{1000};         ///< a delivery that has not started by then is stored and acknowledged,
+  Milliseconds backlog_for_timers{200};     ///< and while a timer waits, any that has not ended by then
+  Milliseconds notice_patience{500};        ///< a notice that has not ended by then is stored and acknowledged
 
   // Workers
   std::uint32_t trial_runs = 3;      ///< quick runs under an attempt, because a step may turn out to call

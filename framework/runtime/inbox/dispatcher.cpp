@@ -26,7 +26,7 @@ const std::string& lane_lease(std::uint32_t lane) {
 }
 
 Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry, std::chrono::milliseconds poll,
-                       Layout layout)
+                       Layout layout, WaitingRoom::NoticeJobs notice_jobs)
     : JobSource({"batch", FaultPoint::recorded, FaultPoint::committed}),
       engine_(engine),
       part_(engine.context().part),
@@ -36,9 +36,8 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
       retry_(retry),
       poll_(poll),
       layout_(layout),
-      broker_(broker),
       beginning_(part_, engine.context().store, broker, log_, layout.partitions),
-      waiting_room_(engine, beginning_, retry),
+      waiting_room_(engine, beginning_, retry, std::move(notice_jobs)),
       catch_up_(broker, engine.context().store, clock_, engine.environment().backlog),
       receiver_(broker.receiver()) {
   for (auto& consumer : contract::external_consumers(part_.model(), part_.declared()))
@@ -49,7 +48,7 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
     bool found = false;
     const auto pause = guarded(failures, [&] {
       defer(waiting_room_.withdraw_waiting_for_calls());
-      found = !standby_ && waiting_room_.poll();
+      found = waiting_room_.poll(share_);
     });
     extend_ack_deadlines();  // the other loop may be waiting for the database
     return pause && !found ? std::max(*pause, poll_) : pause;
@@ -89,7 +88,7 @@ std::optional<std::chrono::milliseconds> Dispatcher::step() {
     for (auto& importer : importers_) run_importer(importer);
     receive();
     engine_.drain();
-    for (std::size_t i = 0; i < engine_.settings().batch && !standby_ && waiting_room_.poll(); ++i) engine_.drain();
+    for (std::size_t i = 0; i < engine_.settings().batch && waiting_room_.poll(share_); ++i) engine_.drain();
     extend_ack_deadlines();
   });
 }
@@ -122,14 +121,12 @@ void Dispatcher::receive() {
   beginning_.note();
   follow_leases();
   const bool has_room = engine_.await_room(*this, poll_);
-  defer_held_up(has_room);
+  if (catches_up()) defer_held_up();
   auto deliveries = has_room ? receiver_->receive(engine_.settings().batch, poll_) : std::vector<Delivery>();
   // The process was paused, or has waited for its database.
   if (constexpr std::chrono::seconds longest_round{5};
       catches_up() && std::exchange(received_at_, clock_.steady()) + longest_round < clock_.steady())
     catch_up_.note_absence();
-  std::map<std::string, std::uint64_t> newest;
-  for (const auto& delivery : deliveries) newest[delivery.consumer] = std::max(newest[delivery.consumer], delivery.sequence);
   pass_over_strays(deliveries);
   std::erase_if(deliveries, [this](const Delivery& delivery) {
     const auto& context = engine_.context();
@@ -144,12 +141,12 @@ void Dispatcher::receive() {
     show_pending(deliveries);
     submit(std::move(deliveries));
   }
-  catch_up_.note_submitted(newest);
 }
 
-void Dispatcher::hold_back_overtaking(std::vector<Deadline>& timers) {
-  if (!catches_up()) return;
-  if (!std::ranges::all_of(importers_, &Importer::has_polled)) return timers.clear();
+void Dispatcher::catch_up(TimePoint wanted) {
+  auto& received_until = engine_.environment().backlog.received_until;
+  if (!catches_up()) return received_until.store(TimePoint::max());
+  if (!std::ranges::all_of(importers_, &Importer::has_polled)) return;
   const auto partitions = next_layout_.load().partitions;
   CatchUp::Consumers consumers;
   for (const auto& context : part_.declared().hears)
@@ -159,21 +156,17 @@ void Dispatcher::hold_back_overtaking(std::vector<Deadline>& timers) {
     consumers.imports.push_back(importer.consumer());
     if (!importer.failure().empty()) consumers.failing.push_back(importer.consumer());
   }
-  // With the option `key`, a message for the timer's aggregate may be in the engine of another instance.
-  const bool may_be_elsewhere =
-      partitions > 1 && std::ranges::any_of(part_.declared().steps, [](const auto& one) { return !one.key.empty(); });
-  const auto latest = std::ranges::max_element(timers, {}, &Deadline::due_at);
-  const auto progress = catch_up_.step(consumers, timers.empty() ? TimePoint{} : latest->due_at);
-  std::unique_lock lock(mutex_);
-  std::erase_if(timers, [&](const Deadline& timer) {
-    if (timer.due_at <= progress.handled) return false;
-    // The engine's order is not enough: a delivery may leave it for the pending messages.
-    return timer.due_at > progress.received || may_be_elsewhere ||
-           !engine_.context().leases.held(lane_lease(lane_of(timer.key, partitions))) ||
-           std::ranges::any_of(unanswered_, [&](const JobPtr& job) { return job->about.aggregates.contains(timer.key); });
-  });
-  lock.unlock();
-  waiting_room_.hold_back(timers);  // last, because a delivery is stored there before it is answered
+  consumers.held = [this](const std::string& consumer, std::uint64_t after, std::uint64_t last) {
+    std::set<std::uint64_t> sequences;
+    const std::scoped_lock lock(mutex_);
+    for (const auto& job : unanswered_)
+      if (const auto receipt = static_cast<const DeliveryJob&>(*job).receipt();
+          receipt.consumer == consumer && receipt.sequence > after && receipt.sequence <= last)
+        sequences.insert(receipt.sequence);
+    return sequences.size();
+  };
+  catch_up_.step(consumers, wanted);
+  has_waiting_timer_ = received_until.load() < wanted;
 }
 
 void Dispatcher::follow_versions() {
@@ -217,8 +210,10 @@ void Dispatcher::follow_leases() {
       lanes, lanes_, [](const Lease& a, const Lease& b) { return a.name == b.name && a.epoch == b.epoch; });
   // With a single partition, a newer version has none, and must still get the messages that are kept for it.
   const bool is_standby = layout_ == initial_layout ? !engine_.context().leases.current() : lanes.empty();
-  if (standby_ && !is_standby && catches_up()) catch_up_.note_absence();
-  standby_ = is_standby;
+  using enum WaitingRoom::Share;
+  const auto share = is_standby ? none : lanes.empty() ? unlimited : all;
+  if (share > share_ && catches_up()) catch_up_.note_absence();
+  share_ = share;
   engine_.share_rates(static_cast<double>(std::max<std::size_t>(lanes.size(), 1)) / layout_.partitions);
   if (same) return;
   lanes_ = std::move(lanes);
@@ -234,7 +229,6 @@ void Dispatcher::follow_leases() {
   }
   pending_ = std::move(pending);
   show_pending({});
-  if (catches_up()) catch_up_.note_own(consumers);
   receiver_->listen(std::move(consumers));
 }
 
@@ -290,23 +284,35 @@ void Dispatcher::submit(std::vector<Delivery> deliveries) {
   engine_.submit(std::move(jobs));
 }
 
-void Dispatcher::defer_held_up(bool has_room) {
+void Dispatcher::defer_held_up() {
   constexpr std::chrono::milliseconds interval{200};
   if (clock_.steady() < next_deferral_) return;
   next_deferral_ = clock_.steady() + interval;
-  const auto half_window = broker_.ack_window() / 2;
-  std::map<std::string, std::int64_t> crowded;
-  {
-    const std::scoped_lock lock(mutex_);
-    for (const auto& job : unanswered_) ++crowded[static_cast<const DeliveryJob&>(*job).consumer()];
-  }
-  std::erase_if(crowded, [&](const auto& consumer) { return has_room && consumer.second < half_window; });
-  if (crowded.empty()) return;
-  defer(engine_.withdraw_held_up([&](const Job& job) {
-    if (&job.source != this || job.state.blocked_by == job.about.id) return false;  // another instance runs it
-    const auto& delivery = static_cast<const DeliveryJob&>(job);
-    return delivery.version() > 0 && crowded.contains(delivery.consumer());
-  }));
+  const auto& tuning = engine_.settings().tuning;
+  if (has_waiting_timer_) acknowledge_slow();
+  defer(engine_.withdraw_held_up(has_waiting_timer_ ? tuning.backlog_for_timers : tuning.backlog_after,
+                                 [&](const Job& job) {
+                                   if (&job.source != this || job.has_copy || job.state.blocked_by == job.about.id)
+                                     return false;  // it has begun
+                                   return static_cast<const DeliveryJob&>(job).version() > 0;
+                                 }));
+}
+
+void Dispatcher::acknowledge_slow() {
+  auto slow = engine_.slow_jobs(engine_.settings().tuning.backlog_for_timers);
+  std::unique_lock lock(mutex_);
+  std::erase_if(slow,
+                [this](const JobPtr& job) { return !unanswered_.contains(job) || job->about.stream.category.empty(); });
+  lock.unlock();
+  if (slow.empty()) return;
+  std::vector<JobPtr> copies;
+  copies.reserve(slow.size());
+  for (const auto& job : slow) copies.push_back(static_cast<DeliveryJob&>(*job).make_copy());
+  store_as_pending(copies);
+  lock.lock();
+  for (const auto& job : slow) unanswered_.erase(job);
+  lock.unlock();
+  finished(copies);
 }
 
 void Dispatcher::defer(std::vector<JobPtr> jobs) {

@@ -21,7 +21,8 @@ namespace quadrille::runtime {
 class Dispatcher final : public JobSource {
  public:
   /// `poll`: the longest wait for a delivery, and between checks for pending messages.
-  Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry, std::chrono::milliseconds poll, Layout layout);
+  Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry, std::chrono::milliseconds poll, Layout layout,
+             WaitingRoom::NoticeJobs notice_jobs);
   ~Dispatcher() override { waiting_room_.polled().stop(); }
 
   /// Goes round once; how long to wait before the next time. Nothing once it has stopped for good.
@@ -34,9 +35,11 @@ class Dispatcher final : public JobSource {
   }
   /// Reads the consumers of this layout from its next round on. Thread-safe.
   void follow(Layout layout) { next_layout_ = layout; }
-  /// Removes the timers that might overtake a message which was in the broker when they fell due. One thread calls it
-  /// regularly, also without timers. Throws what the broker throws.
-  void hold_back_overtaking(std::vector<Deadline>& timers);
+  /// Moves BacklogMark::received_until towards the time at which a timer has fallen due. One thread calls it regularly,
+  /// also without timers. Throws what the broker throws.
+  void catch_up(TimePoint wanted);
+  /// A pending message may be due. Thread-safe.
+  void wake() { waiting_room_.polled().wake(); }
   void finished(std::span<const JobPtr> jobs) override;
   /// Why messages of an external service are not imported; empty if they are. Thread-safe.
   [[nodiscard]] std::string import_failure() const;
@@ -48,9 +51,7 @@ class Dispatcher final : public JobSource {
                                                                  const std::function<void()>& round);
   void repeat(const std::stop_token& stopping, const std::function<void()>& round);
   void receive();
-  [[nodiscard]] bool catches_up() const {
-    return engine_.settings().drive == Drive::threads && !part_.declared().hears.empty();
-  }
+  [[nodiscard]] bool catches_up() const { return engine_.settings().catches_up && !part_.declared().hears.empty(); }
   /// The owner of partition 0 imports.
   void run_importer(Importer& importer) {
     importer.poll(engine_.context().leases.held(lane_lease(0)).has_value(), poll_);
@@ -67,9 +68,10 @@ class Dispatcher final : public JobSource {
   /// numbers of the old one, and so what another participant's are for.
   void pass_over_strays(std::vector<Delivery>& deliveries);
   void submit(std::vector<Delivery> deliveries);
-  /// Moves deliveries that are held up to the pending messages before they fill the broker's window or, unless it
-  /// `has_room`, the engine.
-  void defer_held_up(bool has_room);
+  /// Moves the deliveries that wait to the pending messages.
+  void defer_held_up();
+  /// Stores copies of the deliveries whose steps are slow, and acknowledges them, so that they hold up no other timer.
+  void acknowledge_slow();
   /// Stores deliveries that were withdrawn from the engine as pending, and answers the broker.
   void defer(std::vector<JobPtr> jobs);
   void store_as_pending(std::span<const JobPtr> jobs);
@@ -84,14 +86,14 @@ class Dispatcher final : public JobSource {
   const std::chrono::milliseconds poll_;
   Layout layout_;
   std::atomic<Layout> next_layout_{layout_};
-  const Broker& broker_;
   Beginning beginning_;
   WaitingRoom waiting_room_;
   CatchUp catch_up_;
   std::unique_ptr<Receiver> receiver_;
   std::list<Importer> importers_;
   std::vector<Lease> lanes_;
-  std::atomic<bool> standby_{true};  ///< without partitions; leaves the pending messages to other instances
+  std::atomic<WaitingRoom::Share> share_{WaitingRoom::Share::none};
+  std::atomic<bool> has_waiting_timer_ = false;
   std::map<std::string, std::map<std::string, std::uint64_t>> pending_;  ///< by context and durable, of our lanes
   std::mutex mutex_;
   std::set<JobPtr> unanswered_;

@@ -1,9 +1,12 @@
 #include "runtime/inbox/message_jobs.hpp"
 
+#include "contract/topology.hpp"
 #include "core/envelope.hpp"
+#include "core/key.hpp"
 #include "core/sha256.hpp"
 #include "core/trace_context.hpp"
 #include "core/utf8.hpp"
+#include "runtime/engine/pending_retry.hpp"
 #include "runtime/inbox/left_to_newer.hpp"
 #include "runtime/inbox/upcast_guard.hpp"
 
@@ -32,6 +35,8 @@ Job::Description with_event(Job::Description about, Engine& engine, const Messag
   about.key = own_queue.empty() || content.wait ? event->stream.key : own_queue;
   about.item = std::move(targets.item);
   about.steps = std::move(targets.steps);
+  about.stream = event->stream;
+  about.compensates = !content.crash && engine.handler().compensates(*event);
   // Only a delivery has a lease. A pending message holds up the rest of its stream, so it runs at once.
   about.may_wait = !about.lease.empty() && !engine.handler().may_start_something(*event);
   if (!content.wait) about.aggregates = std::move(targets.keys);
@@ -78,41 +83,8 @@ std::string MessageJob::shown(std::string error) const {
 }
 
 void MessageJob::record_failure(JobRows& rows, WaitingMessage message, Failure failure) const {
-  failure.reason = shown(std::move(failure.reason));
   if (content_.crash && failure.kind == Failure::Kind::crashed) forget_upcast_crashes(rows.transaction, event());
-  const bool compensates = content_.event && !content_.crash && engine_.handler().compensates(event());
-  const bool calls_again = !failure.hopeless() && std::ranges::any_of(state.calls.records, &CallRecord::is_unknown);
-  const bool left = failure.kind == Failure::Kind::left;
-  const bool counts = !left && failure.kind != Failure::Kind::waiting;
-  // It has passed the limit while a call was unknown. Those attempts do not count against what fails next.
-  if (counts && message.attempts >= retry_.max_attempts && !compensates && !calls_again && !failure.hopeless())
-    message.attempts = 0;
-  const bool stuck = retry_.note_failure(message, failure, compensates || calls_again, rows.now);
-  if (!counts && !stuck) {
-    if (failure.is_postponed() && message.first_failed_at == rows.now)
-      engine_.context().log.info(failure.reason, about.log);
-    else
-      engine_.context().log.debug(failure.reason, about.log);
-    return rows.new_pending.push_back(std::move(message));
-  }
-  const bool parked = message.state == Waiting::parked;
-  auto fields = about.log;
-  fields.step = failure.step;
-  const auto attempts = std::to_string(message.attempts);
-  const auto& log = engine_.context().log;
-  if (parked)
-    log.error((message.attempts == 1 ? "parked: " : "parked after " + attempts + " attempts: ") + failure.reason,
-              fields);
-  else if (!counts)
-    log.error("stuck: " + failure.reason, fields);
-  else if (stuck)
-    log.error((compensates ? "compensation is stuck after attempt " : "call is stuck after attempt ") + attempts +
-                  ", retrying: " + failure.reason,
-              fields);
-  else
-    log.warn("attempt " + attempts + " failed, retrying later: " + failure.reason, fields);
-  if (stuck) say_stuck(rows.transaction, rows.speaker, message, rows.now);
-  ++(parked ? rows.tally.parked : rows.tally.retries)[message.reason_class];
+  put_off_message(rows, retry_, message, *this, std::move(failure), engine_.context().log);
   rows.new_pending.push_back(std::move(message));
 }
 
@@ -181,6 +153,13 @@ DeliveryJob::DeliveryJob(JobSource& its_source, Engine& engine, const RetryPolic
                  std::move(content)),
       delivery_(std::move(delivery)) {}
 
+JobPtr DeliveryJob::make_copy() {
+  has_copy = true;
+  const auto copy = std::make_shared<DeliveryJob>(source, engine_, retry_, delivery_, content_, about.lease);
+  copy->delay_ = contract::usual_ack_wait;
+  return copy;
+}
+
 Delivery DeliveryJob::receipt() const {
   return {.consumer = delivery_.consumer,
           .sequence = delivery_.sequence,
@@ -191,6 +170,7 @@ Delivery DeliveryJob::receipt() const {
 void DeliveryJob::request(RowRequest& rows) {
   if (content_.event) rows.streams.insert(event().stream);
   request_command(rows);
+  if (has_copy) rows.pending.insert(pending_name());
   if (is_loading()) return;  // the claim commits with the result; the version check finds duplicates
   claim_ = rows.claims.size();
   rows.claims.push_back({about.id, content_.event ? event().recorded_at : TimePoint{}});
@@ -198,8 +178,12 @@ void DeliveryJob::request(RowRequest& rows) {
 
 bool DeliveryJob::admit(JobRows& rows) {
   check_command(rows);
-  replaces_copy_ = state.has_attempt && judge(rows) == Gate::Verdict::behind &&
-                   rows.transaction.pending().find_waiting(rows.speaker.participant, about.id);
+  replaces_copy_ = false;
+  if (has_copy || (state.has_attempt && judge(rows) == Gate::Verdict::behind)) {
+    const auto& copy = rows.find_pending(pending_name());
+    // Without an attempt, nothing has kept another instance from running the copy.
+    replaces_copy_ = copy && PendingJob::is_ordered(*copy) && (state.has_attempt || copy->is_untried());
+  }
   if (replaces_copy_) rows.gate.release(stream(), version());
   return (is_loading() || is_claimed(rows)) && content_.event && judge(rows) == Gate::Verdict::next &&
          !engine_.handler().leaves(event());
@@ -214,7 +198,7 @@ WaitingMessage DeliveryJob::as_pending(TimePoint now) {
   return {.message_id = about.id,
           .stream = stream(),
           .version = version(),
-          .due_at = now,
+          .due_at = now + delay_,
           .step = step_name(),
           .first_failed_at = now,
           .sequence = delivery_.sequence,
@@ -224,12 +208,8 @@ WaitingMessage DeliveryJob::as_pending(TimePoint now) {
 }
 
 void DeliveryJob::record(JobRows& rows, bool admitted) {
-  if (replaces_copy_) {
-    auto& pending = rows.transaction.pending();
-    if (const auto copy = pending.find_waiting(rows.speaker.participant, about.id); copy && copy->stuck)
-      say_resumed(rows.transaction, rows.speaker, *copy, v1::StepResumed::HANDLED, "", rows.now);
-    pending.remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
-  }
+  if (const auto copy = replaces_copy_ ? rows.find_pending(pending_name()) : std::nullopt)
+    finish_message(rows, rows.speaker.participant, *copy, *this, engine_.context().log);
   if (!is_claimed(rows)) {
     ++rows.tally.duplicates;
     return engine_.context().log.debug("duplicate dropped", about.log);

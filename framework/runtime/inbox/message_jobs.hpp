@@ -38,6 +38,7 @@ class MessageJob : public Job {
   MessageJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, Description description, Content content);
   /// Throws Error(park) for an unreadable message.
   [[nodiscard]] const Event& event() const;
+  [[nodiscard]] PendingName pending_name() const { return {engine_.context().part.name(), about.id}; }
   /// Schedules the message's next attempt, or parks it.
   void record_failure(JobRows& rows, WaitingMessage message, Failure failure) const;
   /// An orchestrator sends a command again until it has the reply. A command that has succeeded runs no more steps.
@@ -79,9 +80,11 @@ class DeliveryJob final : public MessageJob {
   /// In place of the engine: claims the message and stores it as pending. The transaction has read request()'s rows.
   void defer(JobRows& rows);
 
+  /// A job to defer() while this one goes on. Its row falls due when the broker would deliver the message again.
+  [[nodiscard]] JobPtr make_copy();
   /// Enough of the delivery to answer the broker.
   [[nodiscard]] Delivery receipt() const;
-  [[nodiscard]] StreamName stream() const { return content_.event ? content_.event->stream : StreamName{}; }
+  [[nodiscard]] StreamName stream() const { return about.stream; }
   [[nodiscard]] std::uint64_t version() const { return content_.event ? content_.event->version : 0; }
   [[nodiscard]] const std::string& consumer() const { return delivery_.consumer; }
   [[nodiscard]] bool became_pending() const { return became_pending_; }
@@ -100,6 +103,7 @@ class DeliveryJob final : public MessageJob {
   /// A second copy of the message has become pending during this job's attempt, which has kept it from running.
   bool replaces_copy_ = false;
   bool became_pending_ = false;
+  std::chrono::milliseconds delay_{};
 };
 
 /// A pending message that is due.

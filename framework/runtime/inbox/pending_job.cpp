@@ -1,4 +1,6 @@
 // The part of message_jobs.hpp that handles pending messages.
+#include "core/key.hpp"
+#include "runtime/engine/pending_retry.hpp"
 #include "runtime/inbox/left_to_newer.hpp"
 #include "runtime/inbox/message_jobs.hpp"
 #include "runtime/inbox/superseded.hpp"
@@ -21,11 +23,12 @@ PendingJob::PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy&
 
 void PendingJob::request(RowRequest& rows) {
   if (is_ordered(message_)) rows.streams.insert(message_.stream);
+  rows.pending.insert(pending_name());
   request_command(rows);
 }
 
 bool PendingJob::is_unchanged(JobRows& rows) const {
-  const auto row = rows.transaction.pending().find_waiting(rows.speaker.participant, about.id);
+  const auto& row = rows.find_pending(pending_name());
   // A wait moves the due time without counting an attempt.
   if (row && row->state == Waiting::retry && row->due_at > std::max(message_.due_at, rows.now)) return false;
   return row && row->state != Waiting::parked && row->attempts == message_.attempts && row->stuck == message_.stuck &&
@@ -64,7 +67,9 @@ bool PendingJob::admit(JobRows& rows) {
   }
   finding_ =
       !state.failure && content_.event && engine_.handler().leaves(event()) ? Finding::for_newer_version : Finding::due;
-  if (finding_ == Finding::due && needs_run() && !about.command_key.empty() &&
+  const bool has_waited =
+      message_.attempts > 0 || message_.stuck || engine_.settings().step_limits.contains(step_name());
+  if (finding_ == Finding::due && needs_run() && has_waited && !about.command_key.empty() &&
       !superseding_command(engine_.context().part, rows.transaction, message_, rows.now).empty())
     skips_command_ = true;
   return finding_ == Finding::due;
@@ -84,7 +89,7 @@ void PendingJob::decide(UnitOfWork& unit) const {
 void PendingJob::join_items_or_wait(JobRows& rows) const {
   auto message = message_;
   if (make_item(rows, message)) {
-    rows.transaction.pending().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+    rows.remove_pending(pending_name());
   } else {
     if (message.state == Waiting::behind) return;
     message.state = Waiting::behind;
@@ -99,24 +104,20 @@ void PendingJob::record(JobRows& rows, bool admitted) {
   if (admitted && state.failure) {
     auto message = message_;
     if (make_failed_item(rows, message, *state.failure))  // a row keeps its place in the stream
-      rows.transaction.pending().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
+      rows.remove_pending(pending_name());
     else if (is_ordered(message))
       rows.gate.hold_back(message.stream, message.version);
     return record_failure(rows, std::move(message), *state.failure);
   }
   if (admitted) record_command(rows);
-  rows.transaction.pending().remove_waiting(rows.speaker.participant, std::span(&about.id, 1));
   if (finding_ == Finding::stale)
     ++rows.tally.stale;
   else if (is_ordered(message_))
     rows.gate.pass(message_.stream, message_.version);
-  if (finding_ == Finding::for_newer_version) {
-    rows.new_pending.push_back(left_to_newer(message_, event().type, rows.now));
-  } else if (message_.stuck) {
-    say_resumed(rows.transaction, rows.speaker, message_, v1::StepResumed::HANDLED, "", rows.now);
-    ++rows.tally.resumed;
-    engine_.context().log.info("no longer stuck", about.log);
-  }
+  if (finding_ != Finding::for_newer_version)
+    return finish_message(rows, rows.speaker.participant, message_, *this, engine_.context().log);
+  rows.remove_pending(pending_name());
+  rows.new_pending.push_back(left_to_newer(message_, event().type, rows.now));
 }
 
 }  // namespace quadrille::runtime

@@ -44,7 +44,6 @@ bool has_timed_out(const Part& part, const Event& command, TimePoint now) {
 std::string superseding_command(const Part& part, Transaction& transaction, const WaitingMessage& message,
                                 TimePoint now) {
   constexpr std::size_t most_commands = 1000;
-  if (message.attempts == 0 && !message.stuck) return {};
   const auto command = event_of(message);
   const auto& steps = part.started_by(command.type);
   const auto may_be_skipped = [&](const PlannedStep* step) {

@@ -1,5 +1,6 @@
 #include "runtime/inbox/waiting_room.hpp"
 
+#include "core/envelope.hpp"
 #include "core/key.hpp"
 #include "core/scope.hpp"
 #include "core/subject.hpp"
@@ -7,28 +8,63 @@
 #include "runtime/inbox/external_event.hpp"
 #include "runtime/inbox/importer.hpp"
 #include "runtime/inbox/message_jobs.hpp"
+#include "runtime/steps/exports.hpp"
 
 namespace quadrille::runtime {
 
-bool WaitingRoom::poll() {
+bool WaitingRoom::poll(Share share) {
   const auto& context = engine_.context();
   if (context.store.outlook().next_pending > context.clock.now()) return false;
-  const auto& name = context.part.name();
+  room_ = engine_.room_for_backlog();
+  others_steps_.clear();
   const auto running = polled_.snapshot();
-  auto due = take_due(running);
-  if (due.empty()) return false;
+  const auto submit = [this](std::vector<JobPtr> jobs) {
+    polled_.add(jobs);
+    engine_.submit(std::move(jobs));
+  };
+  std::vector<WaitingMessage> notices;
+  if (!engine_.settings().notice_steps.empty() || context.clock.steady() >= next_notices_) {
+    next_notices_ = context.clock.steady() + std::chrono::minutes(1);  // only another version can have stored any
+    notices = take_due(notice_queue(context.part.name()), running);
+    if (!notices.empty()) submit(notice_jobs_(*this, notices));
+  }
+  for (const auto& [step, limit] : engine_.settings().step_limits)
+    if (share != Share::all && limit.total_rate > 0) others_steps_.push_back(step);
+  auto due = share == Share::none ? std::vector<WaitingMessage>() : take_due(context.part.name(), running);
+  if (due.empty()) return !notices.empty();
+  submit(jobs_for(std::move(due), running));
+  return true;
+}
+
+bool WaitingRoom::take_room(const WaitingMessage& message) {
+  std::set steps{message.step};
+  for (const auto* step : engine_.context().part.started_by(decoded_header(message.message, "ce-type")))
+    if (message.kind != PendingKind::notice) steps.insert(step->declared->name);
+  for (const auto& step : steps)
+    if ((room_.contains(step) && room_[step] == 0) ||
+        (!message.is_kept() && std::ranges::count(others_steps_, step) > 0))
+      return false;
+  for (const auto& step : steps)
+    if (room_.contains(step)) --room_[step];
+  return true;
+}
+
+std::vector<JobPtr> WaitingRoom::jobs_for(std::vector<WaitingMessage> due,
+                                          const std::map<std::string, std::string>& running) {
+  const auto& context = engine_.context();
+  const auto& name = context.part.name();
   std::vector<StreamName> streams;
   for (const auto& message : due)
     if (PendingJob::is_ordered(message)) streams.push_back(message.stream);
   // A second transaction: batches lock these two tables in the opposite order.
   auto applied = context.store.begin()->versions().applied(name, streams);
   learn_of_newer(engine_);  // a version that has only just started may have stored these
-  std::ranges::stable_sort(due, {}, [](const auto& row) { return is_import(row.message) ? row.sequence : 0; });
+  std::ranges::stable_sort(due, {}, [](const auto& row) { return row.kind == PendingKind::import ? row.sequence : 0; });
   std::vector<JobPtr> jobs;
   std::map<StreamName, std::uint64_t> moving;
   for (auto& message : due) {
     const auto newest = applied[message.stream];
-    if (is_import(message.message)) {
+    if (message.kind == PendingKind::import) {
       if (retry_import(engine_, retry_, message.message_id)) polled_.note_left();
     } else if (!PendingJob::is_ordered(message) || message.version <= newest + 1) {
       if (PendingJob::is_ordered(message) && message.attempts == 0 && !message.stuck)
@@ -39,9 +75,7 @@ bool WaitingRoom::poll() {
     }
   }
   add_following(std::move(moving), running, jobs);
-  polled_.add(jobs);
-  engine_.submit(std::move(jobs));
-  return true;
+  return jobs;
 }
 
 std::vector<JobPtr> WaitingRoom::withdraw_waiting_for_calls() {
@@ -51,13 +85,14 @@ std::vector<JobPtr> WaitingRoom::withdraw_waiting_for_calls() {
   const auto before = std::exchange(queued_, {});
   std::vector<Job::Description> held;
   std::vector<std::string> keys;
-  static_cast<void>(engine_.withdraw_held_up([&](const Job& job) {  // only looks
-    const auto* message = dynamic_cast<const MessageJob*>(&job);
-    if (message == nullptr || !message->may_wait_aside()) return false;
-    queued_.insert(job.about.id);
-    if (before.contains(job.about.id)) keys.push_back(index_key(*held.emplace_back(job.about).aggregates.begin()));
-    return false;
-  }));
+  static_cast<void>(
+      engine_.withdraw_held_up(engine_.settings().tuning.backlog_after, [&](const Job& job) {  // only looks
+        const auto* message = dynamic_cast<const MessageJob*>(&job);
+        if (message == nullptr || !message->may_wait_aside()) return false;
+        queued_.insert(job.about.id);
+        if (before.contains(job.about.id)) keys.push_back(index_key(*held.emplace_back(job.about).aggregates.begin()));
+        return false;
+      }));
   waits_.clear();
   if (held.empty()) return {};
   const auto calls = context.store.begin()->calls().of_jobs(keys, {});
@@ -66,35 +101,16 @@ std::vector<JobPtr> WaitingRoom::withdraw_waiting_for_calls() {
     if (const auto* call = call_in_the_way(context.part, calls, job.id, job.log.saga, job.aggregates, job.steps, now);
         call != nullptr && std::ranges::count(calls, job.id, &CallRecord::job) == 0)
       waits_[job.id] = to_failure(AwaitsCall(*call, now), *job.steps.begin());
-  auto jobs = engine_.withdraw_held_up([this](const Job& job) { return waits_.contains(job.about.id); });
+  auto jobs = engine_.withdraw_held_up(engine_.settings().tuning.backlog_after,
+                                       [this](const Job& job) { return waits_.contains(job.about.id); });
   const auto own = std::ranges::stable_partition(jobs, [this](const JobPtr& job) { return &job->source != this; });
   finished(own);
   jobs.erase(own.begin(), own.end());
   return jobs;
 }
 
-void WaitingRoom::hold_back(std::vector<Deadline>& timers) const {
-  if (timers.empty()) return;
-  const auto& context = engine_.context();
-  std::vector<std::string> sagas;
-  std::vector<std::string> keys;
-  for (const auto& timer : timers) {
-    sagas.push_back(timer.saga_id);
-    keys.push_back(timer.key);
-  }
-  for (auto& row : context.store.begin()->pending().untried(context.part.name(), sagas, keys, abilities_)) {
-    auto& headers = row.message.headers;
-    const auto sent_at = from_rfc3339(headers["ce-time"]).value_or(row.first_failed_at);
-    std::erase_if(timers, [&, &saga = headers["ce-sagaid"]](const Deadline& timer) {
-      // An imported event is younger than its message, so only the messages of other sagas are judged by their time.
-      const bool is_ahead = timer.saga_id == saga || (timer.key == row.stream.key && sent_at <= timer.due_at);
-      // A timer that has run may have an open call, for which the message waits.
-      return is_ahead && timer.attempts == 0 && Scope::of(timer.traceparent).operator_reason().empty();
-    });
-  }
-}
-
-std::vector<WaitingMessage> WaitingRoom::take_due(const std::map<std::string, std::string>& running) {
+std::vector<WaitingMessage> WaitingRoom::take_due(const std::string& queue,
+                                                  const std::map<std::string, std::string>& running) {
   const auto& context = engine_.context();
   std::map<std::string, std::size_t> counts;
   std::vector<std::string> full_steps;
@@ -105,9 +121,13 @@ std::vector<WaitingMessage> WaitingRoom::take_due(const std::map<std::string, st
   }
   for (const auto& [step, count] : counts)
     if (count >= PolledJobs::capacity || polled_.is_large(step)) full_steps.push_back(step);
-  return context.store.begin()->pending().take_due(
-      context.part.name(), polled_.due_by(context.clock.now(), engine_.handler().newer() != nullptr),
-      engine_.settings().batch, abilities_, {full_steps, ids});
+  for (const auto& [step, places] : room_)
+    if (places == 0) full_steps.push_back(step);
+  auto due = context.store.begin()->pending().take_due(
+      queue, polled_.due_by(context.clock.now(), engine_.handler().newer() != nullptr), engine_.settings().batch,
+      abilities_, {full_steps, ids, others_steps_});
+  std::erase_if(due, [this](const WaitingMessage& message) { return !take_room(message); });
+  return due;
 }
 
 void WaitingRoom::add_following(std::map<StreamName, std::uint64_t> versions,
@@ -118,7 +138,8 @@ void WaitingRoom::add_following(std::map<StreamName, std::uint64_t> versions,
   auto following = context.store.begin()->pending().following(context.part.name(), versions, limit);
   for (auto& message : following) {
     auto& version = versions.at(message.stream);
-    if (message.version != version + 1 || message.attempts > 0 || message.stuck || running.contains(message.message_id))
+    if (message.version != version + 1 || message.attempts > 0 || message.stuck ||
+        running.contains(message.message_id) || !take_room(message))
       continue;
     version = message.version;
     jobs.push_back(job_for(std::move(message)));

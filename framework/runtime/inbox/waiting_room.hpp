@@ -11,28 +11,40 @@ namespace quadrille::runtime {
 /// Submits the pending messages that are due, each stream's in order. One thread polls.
 class WaitingRoom final : public JobSource {
  public:
-  WaitingRoom(Engine& engine, Beginning& beginning, const RetryPolicy& retry)
-      : JobSource({"waiting", FaultPoint::waiting_recorded, FaultPoint::waiting_over}),
+  /// Makes the jobs of stored notices.
+  using NoticeJobs = std::function<std::vector<JobPtr>(JobSource&, std::vector<WaitingMessage>)>;
+  /// What an instance takes besides the notices.
+  enum class Share : std::uint8_t {
+    none,
+    unlimited,  ///< it has no partition, and so no share of a total rate
+    all,
+  };
+
+  WaitingRoom(Engine& engine, Beginning& beginning, const RetryPolicy& retry, NoticeJobs notice_jobs)
+      : JobSource({"waiting", FaultPoint::waiting_recorded, FaultPoint::waiting_over, true, true}),
         engine_(engine),
         beginning_(beginning),
         retry_(retry),
+        notice_jobs_(std::move(notice_jobs)),
         abilities_(abilities_of(engine.context().part)),
         started_at_(engine.context().clock.now()) {}
 
   /// False if nothing new was due. Throws what the store throws.
-  bool poll();
+  bool poll(Share share);
   /// Takes the messages out of the engine that hold up their stream while a call on their aggregate is running. The
   /// next poll records their waits. The caller stores the returned deliveries as pending. Throws like poll().
   [[nodiscard]] std::vector<JobPtr> withdraw_waiting_for_calls();
-  /// Removes the timers that would overtake a pending message of their saga or key which has not had its turn, as
-  /// behind a step limit. An operator's cancellation does not wait. Thread-safe.
-  void hold_back(std::vector<Deadline>& timers) const;
   void finished(std::span<const JobPtr> jobs) override { polled_.remove(jobs); }
   [[nodiscard]] PolledJobs& polled() { return polled_; }
   [[nodiscard]] const std::vector<std::string>& abilities() const { return abilities_; }
 
  private:
-  [[nodiscard]] std::vector<WaitingMessage> take_due(const std::map<std::string, std::string>& running);
+  [[nodiscard]] std::vector<WaitingMessage> take_due(const std::string& queue,
+                                                     const std::map<std::string, std::string>& running);
+  [[nodiscard]] std::vector<JobPtr> jobs_for(std::vector<WaitingMessage> due,
+                                             const std::map<std::string, std::string>& running);
+  /// Takes a place for the message among those that this poll may submit.
+  [[nodiscard]] bool take_room(const WaitingMessage& message);
   /// Adds the messages after these versions, so that a stream's backlog is handled in batches.
   void add_following(std::map<StreamName, std::uint64_t> versions, const std::map<std::string, std::string>& running,
                      std::vector<JobPtr>& jobs);
@@ -44,12 +56,16 @@ class WaitingRoom final : public JobSource {
   Engine& engine_;
   Beginning& beginning_;
   const RetryPolicy& retry_;
+  const NoticeJobs notice_jobs_;
   const std::vector<std::string> abilities_;
   const TimePoint started_at_;
   PolledJobs polled_;
   std::map<std::string, Failure> waits_;  ///< for running calls, by message id
   std::set<std::string> queued_;          ///< the ids of the messages that were in the engine at the last look
   Instant next_look_{};
+  Instant next_notices_{};
+  std::map<std::string, std::size_t> room_;  ///< see Engine::room_for_backlog()
+  std::vector<std::string> others_steps_;    ///< whose total rate belongs to other instances
 };
 
 }  // namespace quadrille::runtime

@@ -10,9 +10,10 @@
 
 namespace quadrille::runtime {
 
-Housekeeper::Housekeeper(Engine& engine, OutboxSource& source)
+Housekeeper::Housekeeper(Engine& engine, OutboxSource& source, NoticeHealth& notices)
     : context_(engine.context()),
       source_(source),
+      notices_(notices),
       // Without threads the store is in memory, and one call prunes all of it.
       prune_interval_(std::chrono::seconds(engine.settings().drive == Drive::threads ? 5 : 3'600)),
       unclaimed_(engine),
@@ -65,11 +66,14 @@ void Housekeeper::sample() {
   std::map<std::string_view, std::uint64_t> waiting{{"retry", 0}, {"gap", 0}, {"behind", 0}, {"parked", 0}};
   std::map<ReasonClass, std::uint64_t> stuck;
   for (const auto reason : all_reason_classes) stuck[reason] = 0;
+  std::uint64_t notices = 0;
   for (const auto& queue : queues_of(context_.part.name()))
     for (const auto& count : transaction->pending().count_waiting(queue, most_counted)) {
       waiting[name_of(count.state)] += count.messages;
+      if (queue == notice_queue(context_.part.name())) notices += count.messages;
       if (count.stuck) stuck[count.reason_class] += count.messages;
     }
+  notices_.note_stored(notices);
   has_blocked_messages_ = waiting.at("behind") > 0;
   has_stuck_messages_ = std::ranges::any_of(stuck, [](const auto& count) { return count.second > 0; });
   for (const auto& [state, count] : waiting)

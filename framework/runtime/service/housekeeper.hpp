@@ -2,6 +2,7 @@
 
 #include "core/recurring.hpp"
 #include "ports/outbox_source.hpp"
+#include "runtime/commands/notice_health.hpp"
 #include "runtime/engine/engine.hpp"
 #include "runtime/inbox/left_to_newer.hpp"
 #include "runtime/inbox/superseded.hpp"
@@ -12,7 +13,7 @@ namespace quadrille::runtime {
 /// messages, releases superseded ones, and samples the database for metrics.
 class Housekeeper {
  public:
-  Housekeeper(Engine& engine, OutboxSource& source);
+  Housekeeper(Engine& engine, OutboxSource& source, NoticeHealth& notices);
 
   /// Does the chores that are due. Returns false once the process has to stop.
   bool step();
@@ -27,6 +28,7 @@ class Housekeeper {
 
   const Engine::Context& context_;
   OutboxSource& source_;
+  NoticeHealth& notices_;
   const std::chrono::milliseconds prune_interval_;
   UnclaimedWork unclaimed_;
   std::optional<SupersededMessages> superseded_;  ///< empty in the test kit, where a parked message is a finding

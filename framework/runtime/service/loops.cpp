@@ -2,7 +2,6 @@
 
 #include "core/subject.hpp"
 #include "core/uuid.hpp"
-#include "runtime/timers/notice_hold.hpp"
 
 #include <cstdint>
 #include <vector>
@@ -40,27 +39,22 @@ Loops::Loops(const Part& part, const Ports& ports, const telemetry::Log& log, te
                                  .layout = settings_.layout,
                                  .exporter = &*exporter_});
   engine_.emplace(Engine::Context{part, store, *leases_, clock, log, instruments, stopper,
-                                  [this](std::vector<Outbox::Entry> recorded) {
-                                    if (notices_) notices_->note_recorded(recorded);
-                                    relay_->offer(std::move(recorded));
-                                  }},
+                                  [this](std::vector<Outbox::Entry> recorded) { relay_->offer(std::move(recorded)); }},
                   Engine::Settings{.batch = settings_.batch,
                                    .database_connections = settings_.database_connections,
                                    .max_attempts = settings_.retry.max_attempts,
                                    .tuning = settings_.tuning,
                                    .limits = limits,
                                    .step_limits = settings_.step_limits,
-                                   .drive = settings_.drive});
+                                   .drive = settings_.drive,
+                                   .notice_steps = settings_.notice_steps,
+                                   .catches_up = settings_.catches_up});
   commands_.emplace(*engine_, settings_.retry);
-  if (settings_.drive == Drive::threads) notices_.emplace(*engine_, *commands_, settings_.retry, settings_.notice_steps);
-  dispatcher_.emplace(*engine_, broker, settings_.retry, settings_.poll, settings_.layout);
-  const auto hold_back = [this, hold = NoticeHold()](std::vector<Deadline>& timers) mutable {
-    dispatcher_->hold_back_overtaking(timers);
-    if (notices_ && !settings_.notice_steps.empty()) hold.hold_back(engine_->context(), timers);
-  };
-  sweeper_.emplace(*engine_, settings_.retry, Sweeper::Settings{.hold_back = hold_back});
-  housekeeper_.emplace(*engine_, source);
-  if (notices_) notices_->start();
+  notices_.emplace(*engine_, *commands_, settings_.retry, [this] { dispatcher_->wake(); });
+  dispatcher_.emplace(*engine_, broker, settings_.retry, settings_.poll, settings_.layout,
+                      std::bind_front(&NoticeIntake::jobs_for, &*notices_));
+  sweeper_.emplace(*engine_, *dispatcher_, settings_.retry, Sweeper::Settings{});
+  housekeeper_.emplace(*engine_, source, notices_->health());
 }
 
 void Loops::follow(const Layout& layout) {
@@ -71,13 +65,11 @@ void Loops::follow(const Layout& layout) {
 
 Loops::~Loops() {
   sweeper_->stop();
-  if (notices_) notices_->stop();
   dispatcher_->stop();
   engine_->stop(settings_.stop_timeout);
   housekeeper_.reset();
   sweeper_.reset();
   dispatcher_.reset();
-  if (notices_) notices_->record_last_attempts();
   if (settings_.drive == Drive::threads && !relay_->drain(settings_.stop_timeout))
     log_.warn("stopped with events in the outbox; the next instance publishes them");
   relay_.reset();

@@ -5,7 +5,7 @@
 #include "ports/outbox_source.hpp"
 #include "ports/store.hpp"
 #include "runtime/commands/command_runner.hpp"
-#include "runtime/commands/notice_worker.hpp"
+#include "runtime/commands/notice_intake.hpp"
 #include "runtime/common/drive.hpp"
 #include "runtime/fencing/lease_keeper.hpp"
 #include "runtime/inbox/dispatcher.hpp"
@@ -45,6 +45,7 @@ class Loops {
     Tuning tuning;
     Layout layout;
     std::set<std::string> notice_steps{};  ///< that have a route of Edge::notice()
+    bool catches_up = true;                ///< see Engine::Settings
   };
   struct Ports {
     Store& store;
@@ -66,8 +67,7 @@ class Loops {
   [[nodiscard]] Relay& relay() { return *relay_; }
   [[nodiscard]] Engine& engine() { return *engine_; }
   [[nodiscard]] CommandRunner& commands() { return *commands_; }
-  /// Exists only with Drive::threads.
-  [[nodiscard]] NoticeWorker& notices() { return *notices_; }
+  [[nodiscard]] NoticeIntake& notices() { return *notices_; }
   [[nodiscard]] Dispatcher& dispatcher() { return *dispatcher_; }
   [[nodiscard]] Sweeper& sweeper() { return *sweeper_; }
   [[nodiscard]] Housekeeper& housekeeper() { return *housekeeper_; }
@@ -80,7 +80,7 @@ class Loops {
   std::optional<Relay> relay_;
   std::optional<Engine> engine_;
   std::optional<CommandRunner> commands_;
-  std::optional<NoticeWorker> notices_;
+  std::optional<NoticeIntake> notices_;
   std::optional<Dispatcher> dispatcher_;
   std::optional<Sweeper> sweeper_;
   std::optional<Housekeeper> housekeeper_;

@@ -36,7 +36,8 @@ Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource&
   const bool has_commands = std::ranges::count(part.declared().steps, contract::Start::command, &contract::Step::start) > 0;
   if (has_commands || !edge.views().empty() || !edge.lists().empty()) health().note_that_it_takes_requests();
   control_.emplace(part, store, source, broker, loops_->leases(), *vitals_, clock, log,
-                   Control::Instance{settings.instance, settings.relay, topology_.own_layout()});
+                   Control::Instance{settings.instance, settings.relay, topology_.own_layout(),
+                                     &loops_->engine().environment().backlog});
   open_servers();
 }
 

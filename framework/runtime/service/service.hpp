@@ -47,6 +47,9 @@ class Service {
 
   [[nodiscard]] HealthMonitor& health() { return vitals_->health(); }
   [[nodiscard]] std::string import_failure() { return loops_->dispatcher().import_failure(); }
+  [[nodiscard]] std::string webhook_failure() {
+    return loops_->notices().health().failure(loops_->engine().context().clock.now());
+  }
   [[nodiscard]] bool runs_relay() { return loops_->leases().held(Relay::lease_name).has_value(); }
 
  private:

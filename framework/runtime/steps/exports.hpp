@@ -11,7 +11,7 @@
 namespace quadrille::runtime {
 
 [[nodiscard]] inline std::string export_queue(const std::string& participant) { return participant + "/exports"; }
-/// Stored webhooks wait there too; see NoticeWorker.
+/// Stored webhooks wait there too; see NoticeIntake.
 [[nodiscard]] inline std::string notice_queue(const std::string& participant) { return participant + "/notices"; }
 /// The consumer names of a participant's pending messages.
 [[nodiscard]] inline std::array<std::string, 3> queues_of(const std::string& participant) {

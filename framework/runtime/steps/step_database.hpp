@@ -32,6 +32,13 @@ class StepDatabase {
   /// Writes rows of the framework under the key lock, possibly after the step has returned and more than once. The
   /// operation throws Contention if what the step has read no longer holds.
   virtual void write(const std::function<void(Transaction&)>& operation) { use(operation); }
+  /// A write() that binds the value. Throws Error(park) if that is taken and must not be.
+  virtual void correlate(const SagaRecords::Correlation& one) {
+    write([one](Transaction& transaction) {
+      if (!transaction.sagas().correlate(one.field, one.value, one.key) && !one.error_if_taken.empty())
+        throw Error(Disposition::park, one.error_if_taken, ReasonClass::contract);
+    });
+  }
   /// Writes a line of the step's log, unless the run is discarded.
   virtual void log(std::function<void()> write_line) { write_line(); }
   /// From now on the step does what a second run would not repeat exactly, so none of its changes is deferred.

@@ -27,14 +27,20 @@ std::string value_in(const google::protobuf::Message& event, const std::string& 
   return field != nullptr && contract::can_be_key(*field) ? string_field(event, name) : "";
 }
 
+void for_each_event(Transaction& transaction, const StreamName& stream, const History& first_page,
+                    const std::function<void(const Event&)>& visit) {
+  std::ranges::for_each(first_page.events, visit);
+  if (first_page.has_more) transaction.events().for_each(stream, visit, first_page.newest_or(0));
+}
+
 /// The wait of a step that finishes another one opens with any event of that step. It never closes, because money can
 /// arrive at any time. The rules decide what the step may still record.
 Wait find_later_result(const Part& part, const PlannedStep& step, Transaction& transaction, const std::string& key,
-                       const std::string& value) {
+                       const std::string& value, const History& first_page) {
   const auto& first = *part.declared().find_step(step.declared->finishes);
   const auto openers = first.emits();
   Wait wait;
-  transaction.events().for_each(part.stream_of(key), [&](const Event& event) {
+  for_each_event(transaction, part.stream_of(key), first_page, [&](const Event& event) {
     wait.has_events = true;
     for (const auto& message : part.read(event.type, event.payload)) {
       const std::string type(message->GetTypeName());
@@ -59,9 +65,9 @@ std::optional<std::string> waiting_aggregate(const PlannedStep& step, Transactio
 }
 
 Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transaction, const std::string& key,
-               const std::string& value) {
+               const std::string& value, const History& first_page) {
   const auto& declared = *step.declared;
-  if (!declared.finishes.empty()) return find_later_result(part, step, transaction, key, value);
+  if (!declared.finishes.empty()) return find_later_result(part, step, transaction, key, value, first_page);
   const auto rules = contract::wait_rules(part.model(), part.declared(), declared);
   const auto emitted = declared.emits();
   const auto stream = part.stream_of(key);
@@ -75,7 +81,7 @@ Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transacti
   bool can_resume = false;
   bool is_its_round = step.correlation.empty();  // no later round has begun with another correlation value
   bool has_events = false;
-  transaction.events().for_each(stream, [&](const Event& event) {
+  for_each_event(transaction, stream, first_page, [&](const Event& event) {
     has_events = true;
     for (const auto& message : part.read(event.type, event.payload)) {
       const std::string type(message->GetTypeName());
@@ -135,19 +141,13 @@ void store_correlations(const Part& part, StepDatabase& database, const google::
     if (!is_correlation_value(value))
       throw Error(Disposition::park, what + " must have 1 to 1000 bytes of text, without spaces at its ends",
                   ReasonClass::contract);
-    database.write([=](Transaction& transaction) {
-      if (!transaction.sagas().correlate(field, value, key))
-        throw Error(Disposition::park, what + " has a value that another aggregate uses; make it unique",
-                    ReasonClass::contract);
-    });
+    database.correlate({field, value, key, what + " has a value that another aggregate uses; make it unique"});
   }
   // A provider also sends a notice for a payment that has finished at once.
   for (const auto& step : part.declared().steps) {
     if (step.finishes.empty() || std::ranges::count(step.emits(), event.GetTypeName()) == 0) continue;
     const auto& field = part.step(step.name).correlation;
-    if (const auto value = value_in(event, field); is_correlation_value(value))
-      database.write(
-          [=](Transaction& transaction) { static_cast<void>(transaction.sagas().correlate(field, value, key)); });
+    if (const auto value = value_in(event, field); is_correlation_value(value)) database.correlate({field, value, key});
   }
 }
 

@@ -27,8 +27,10 @@ struct Wait {
 [[nodiscard]] std::optional<std::string> waiting_aggregate(const PlannedStep& step, Transaction& transaction,
                                                            const std::string& value);
 
+/// `first_page` is what the caller has read of the aggregate's events.
 [[nodiscard]] Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transaction,
-                             const std::string& key, const std::string& value);
+                             const std::string& key, const std::string& value,
+                             const History& first_page = {.has_more = true});
 
 /// Binds the correlation values of a new event to its aggregate. Throws Error(park) for an invalid or taken value.
 void store_correlations(const Part& part, StepDatabase& database, const google::protobuf::Message& event,

@@ -8,6 +8,7 @@
 #include "runtime/common/fault_point.hpp"
 #include "runtime/engine/timer_retry.hpp"
 #include "runtime/timers/timer_job.hpp"
+#include "runtime/timers/timer_rule.hpp"
 
 #include <algorithm>
 #include <set>
@@ -28,16 +29,17 @@ void finish_cancelled(const Engine::Context& context, const RetryPolicy& retry, 
 
 }  // namespace
 
-Sweeper::Sweeper(Engine& engine, const RetryPolicy& retry, Settings settings)
+Sweeper::Sweeper(Engine& engine, Dispatcher& dispatcher, const RetryPolicy& retry, Settings settings)
     : JobSource({"timers", FaultPoint::timer_recorded, FaultPoint::timer_over}),
       engine_(engine),
+      dispatcher_(dispatcher),
       part_(engine.context().part),
       store_(engine.context().store),
       clock_(engine.context().clock),
       log_(engine.context().log),
       instruments_(engine.context().instruments),
       retry_(retry),
-      settings_(std::move(settings)) {
+      settings_(settings) {
   if (engine.settings().drive == Drive::threads) polled_.start([this] { return step(); });
 }
 
@@ -101,7 +103,12 @@ void Sweeper::hold_back(std::vector<Deadline>& due) {
     ends[timer.step] = std::max(ends[timer.step], timer.due_at);
   }
   const auto found = due.size();
-  settings_.hold_back(due);
+  dispatcher_.catch_up(due.empty() ? TimePoint{} : std::ranges::max_element(due, {}, &Deadline::due_at)->due_at);
+  if (!due.empty() && engine_.settings().catches_up) {
+    const TimePoint received_until = engine_.environment().backlog.received_until;
+    const auto pending = messages_before(due, *store_.begin(), part_.name(), dispatcher_.abilities());
+    std::erase_if(due, [&](const Deadline& timer) { return what_holds(timer, received_until, pending).has_value(); });
+  }
   held_back_ = found - due.size();
   for (const auto& timer : due) --held[timer.step];
   for (const auto& [step, count] : held)

@@ -2,6 +2,7 @@
 
 #include "runtime/engine/engine.hpp"
 #include "runtime/engine/polled_jobs.hpp"
+#include "runtime/inbox/dispatcher.hpp"
 #include "runtime/steps/retry_policy.hpp"
 
 namespace quadrille::runtime {
@@ -12,10 +13,9 @@ class Sweeper final : public JobSource {
  public:
   struct Settings {
     std::chrono::milliseconds interval{200};
-    std::function<void(std::vector<Deadline>&)> hold_back;  ///< see Dispatcher::hold_back_overtaking()
   };
 
-  Sweeper(Engine& engine, const RetryPolicy& retry, Settings settings);
+  Sweeper(Engine& engine, Dispatcher& dispatcher, const RetryPolicy& retry, Settings settings);
 
   /// Goes round once; how long to wait before the next time. Nothing once it has stopped for good.
   std::optional<std::chrono::milliseconds> step();
@@ -32,6 +32,7 @@ class Sweeper final : public JobSource {
   void hold_back(std::vector<Deadline>& due);
 
   Engine& engine_;
+  Dispatcher& dispatcher_;
   const Part& part_;
   Store& store_;
   const Clock& clock_;

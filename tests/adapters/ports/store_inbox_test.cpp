@@ -206,7 +206,9 @@ TEST_P(StoreContract, NeverHandsOutAParkedMessageNorWhatStandsBehindIt) {
 TEST_P(StoreContract, OffersTheMessageAfterAnItemUntilItIsPutBehind) {
   auto item = waiting("a1", stream_a, 1, Waiting::parked, now);
   item.left_type = "some.v1.Type";
-  item.item = "fan-out 1 key";
+  item.kind = PendingKind::item;
+  item.item = {"fan-out", 1};
+  item.aggregate = "key";
   const auto next = waiting("a2", stream_a, 2, Waiting::behind, now);
   const auto due_after = [&](const std::vector<WaitingMessage>& messages) {
     commit([&](Transaction& transaction) { transaction.pending().put_waiting(consumer, messages); });
@@ -325,11 +327,10 @@ TEST_P(StoreContract, LooksForWhatMeetsEverythingThatIsAsked) {
   auto first = waiting("a1", stream_a, 1, Waiting::parked, now);
   first.stuck = true;
   first.reason = "100% of the card network is _away_";
-  first.message.headers["ce-sagaid"] = "saga-1";
-  first.message.headers["ce-sagaids"] = "saga-2";
+  first.saga_id = "saga-1";
   auto second = waiting("b1", stream_b, 1, Waiting::retry, now);
   second.reason_class = ReasonClass::business;
-  second.message.headers["ce-sagaid"] = "saga-12";
+  second.saga_id = "saga-12";
   commit([&](Transaction& transaction) {
     transaction.pending().put_waiting(consumer, std::vector{first, second});
     static_cast<void>(transaction.inbox().claim(consumer, std::vector<Inbox::Key>{{"a1", now}, {"b1", {}}}));

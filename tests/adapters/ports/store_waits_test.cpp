@@ -7,28 +7,30 @@ namespace {
 TEST_P(StoreContract, OffersAMessageAfterAWaitUnlessItSharesItsSagaOrAggregate) {
   const std::vector<std::string> types{"some.v1.Type"};
   std::vector<WaitingMessage> messages;
-  const auto add = [&](const std::string& id, const std::string& item) {
+  const auto add = [&](const std::string& id, const PassedMessage& as) {
     messages.push_back({.message_id = id,
                         .stream = stream_a,
                         .version = messages.size() + 1,
                         .state = Waiting::behind,
                         .due_at = now,
-                        .left_type = item.empty() ? "" : types.front(),
-                        .item = item});
+                        .left_type = as.kind == PendingKind::event ? "" : types.front(),
+                        .kind = as.kind,
+                        .saga_id = as.saga_id,
+                        .aggregate = as.aggregate});
   };
-  add("a", wait_name::of(wait_name::waits, "saga 1", "key 1"));
-  add("b", wait_name::of(wait_name::waits, "saga 2", "key 2"));
-  add("c", wait_name::of(wait_name::follows, "saga 2", "key 3"));
-  add("d", wait_name::of(wait_name::follows, "saga 3", "key 1"));
-  add("e", wait_name::of(wait_name::follows, "saga 4", wait_name::any_key));
-  add("f", wait_name::of(wait_name::follows, "saga 5", "key 5"));
-  add("g", "");
+  add("a", {PendingKind::aside, "saga 1", "key 1"});
+  add("b", {PendingKind::aside, "saga 2", "key 2"});
+  add("c", {PendingKind::follower, "saga 2", "key 3"});
+  add("d", {PendingKind::follower, "saga 3", "key 1"});
+  add("e", {PendingKind::follower, "saga 4", any_aggregate});
+  add("f", {PendingKind::follower, "saga 5", "key 5"});
+  add("g", {});
   commit([&](Transaction& transaction) { transaction.pending().put_waiting("till", messages); });
-  EXPECT_EQ(look([&](Transaction& transaction) { return transaction.pending().find_waiting("till", "c")->item; }),
-            messages[2].item);
-  EXPECT_TRUE(look([&](Transaction& transaction) {
-                return transaction.pending().passed_items("till", stream_a);
-              }).contains(messages[2].item));
+  const auto passed =
+      look([&](Transaction& transaction) { return transaction.pending().passed_items("till", stream_a); });
+  EXPECT_EQ(std::ranges::count(passed, PendingKind::follower, &PassedMessage::kind), 4);
+  EXPECT_EQ(std::ranges::count(passed, "key 1", &PassedMessage::aggregate), 2);
+
   const auto due_without = [&](const std::vector<std::string>& ids) {
     commit([&](Transaction& transaction) { transaction.pending().remove_waiting("till", ids); });
     return look([&](Transaction& transaction) {
@@ -55,21 +57,21 @@ TEST_P(StoreContract, FindsTheMessagesThatWaitOnlyForTheirFirstRun) {
                         .state = state,
                         .attempts = attempts,
                         .due_at = now,
-                        .message = {.headers = {{"ce-id", id}, {"ce-sagaid", "saga-" + key}}}});
+                        .saga_id = "saga-" + key});
   };
   add("limited", 1, Waiting::behind, 0);
   add("limited", 2, Waiting::behind, 0);
   add("failed", 1, Waiting::retry, 1);
   add("failed", 2, Waiting::behind, 0);
   add("limited", 3, Waiting::behind, 0);
-  messages.back().message.headers["ce-sagaid"] = "saga-behind";
+  messages.back().saga_id = "saga-behind";
   add("postponed", 1, Waiting::retry, 1);
-  messages.back().reason = "step Charge waits: " + std::string(catching_up_reason);
+  messages.back().waits_for = WaitsFor::catch_up;
   add("early", 2, Waiting::gap, 0);
   for (const std::uint64_t version : {1, 2}) {
     add("items", version, Waiting::behind, 0);
     messages.back().left_type = "new.v1.Type";
-    messages.back().item = "fan-out " + std::to_string(version) + " seat";
+    messages.back().kind = PendingKind::item;
   }
   commit([&](Transaction& transaction) { transaction.pending().put_waiting("payment", messages); });
   const auto untried = [&](const std::vector<std::string>& sagas, const std::vector<std::string>& keys) {

@@ -75,6 +75,47 @@ TEST_F(CatchingUp, TimersWaitForAMessageBehindAStepLimitAndOthersPass) {
   EXPECT_EQ(count("events WHERE type = 'tickets.Seated'"), 2);
 }
 
+TEST_F(CatchingUp, ASlowStepHoldsUpOnlyItsOwnTimerAndRunsOnce) {
+  start();
+  const std::string slow = "slow Charge:note Charge:sleep Charge:wait";
+  send("Open", slow);
+  send("Open", "other");
+  send("Order", slow);
+  ASSERT_TRUE(called(1));
+  fire_timers();
+  ASSERT_TRUE(eventually([&] { return history("other") == "Opened Expired"; }));
+  EXPECT_EQ(count("waiting WHERE step = 'Charge'"), 1) << "its delivery is stored and acknowledged";
+  release();
+  EXPECT_TRUE(eventually([&] { return history(slow) == "Opened Charged Expired"; }));
+  EXPECT_EQ(count("waiting"), 0);
+  EXPECT_EQ(calls().size(), 1U);
+}
+
+TEST_F(CatchingUp, ASlowStepWhoseDeliveryIsAcknowledgedSurvivesAKill) {
+  start({{"QUADRILLE_LEASE_TIME", "3s"}});
+  send("Open", "other");
+  order(1, "Charge:call Charge:wait");
+  ASSERT_TRUE(called(1));
+  fire_timers();
+  ASSERT_TRUE(eventually([&] { return history("other") == "Opened Expired"; }));
+  stop_till();
+  release();
+  sql("UPDATE quadrille.waiting SET due_at = now()");
+  system_->start("till");
+  EXPECT_TRUE(charged(1));
+  EXPECT_EQ(distinct_calls(), 1U);
+}
+
+TEST_F(CatchingUp, AnInstanceWithoutAPartitionTakesNothingOfATotalRate) {
+  start({{"QUADRILLE_STEP_LIMIT", "Charge.total-rate=4/s"}});
+  system_->start("till", 1);
+  ASSERT_TRUE(eventually([&] { return metric("lanes_held", "", 1) == 0; }));
+  const auto began = sql("SELECT now()");
+  order(20);
+  ASSERT_TRUE(charged(20));
+  EXPECT_GT(std::stod(sql("SELECT extract(epoch FROM now() - '" + began + "')")), 4.5);  // a slow machine takes longer
+}
+
 TEST_F(CatchingUp, ATotalRateIsDividedByThePartitions) {
   partitions_ = 16;
   start({{"QUADRILLE_STEP_LIMIT", "Charge.total-rate=4/s"}, {"QUADRILLE_LEASE_TIME", "3s"}});

@@ -182,13 +182,13 @@ TEST_F(Notices, FullStorageRefusesNoticesUntilThereIsRoom) {
       "INSERT INTO quadrille.waiting (consumer, message_id, category, key, version, state, reason, attempts, due_at, "
       "subject, headers, payload) SELECT 'sales/notices', n, '', '', 0, 4, '', 1, now(), '', '', '' "
       "FROM generate_series(1, " +
-      std::to_string(quadrille::runtime::NoticeWorker::max_stored) + ") AS n");
+      std::to_string(quadrille::runtime::NoticeHealth::max_stored) + ") AS n");
   start();
   EXPECT_TRUE(quadrille::eventually([&] { return pay("early") == 503; }));
   open_sale("1");
-  EXPECT_EQ(pay("1", "e2"), 503);
+  EXPECT_EQ(pay("1", "e2"), 200) << "it needs no storage";
   as_owner("DELETE FROM quadrille.waiting WHERE consumer = 'sales/notices'");
-  EXPECT_TRUE(quadrille::eventually([&] { return pay("1", "e2") == 200; }));
+  EXPECT_TRUE(quadrille::eventually([&] { return pay("early") == 200; }));
   EXPECT_TRUE(reaches("1", "Bought Requested Paid"));
 }
 

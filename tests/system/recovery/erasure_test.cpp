@@ -68,7 +68,7 @@ class Erasure : public PlantedValue {
   }
 };
 
-TEST_F(Erasure, ReachesTheCommandInAParkedNotice) {
+TEST_F(Erasure, ReachesTheCommandInAParkedAndInAnUnclaimedNotice) {
   open_post();
   for (const auto* name : {"depot", "front"}) launch(name);
   ASSERT_EQ(command("Order", order_of("own", "c-1", planted)), 201);
@@ -82,16 +82,24 @@ TEST_F(Erasure, ReachesTheCommandInAParkedNotice) {
                      .version = 1,
                      .saga_id = saga_of("own"),
                      .payload = std::string{'\x1a', static_cast<char>(email.size())} + email};
-  const WaitingMessage row{.message_id = "notice", .state = Waiting::parked, .message = to_message(notice)};
+  const WaitingMessage row{.message_id = "notice",
+                           .state = Waiting::parked,
+                           .message = to_message(notice),
+                           .kind = PendingKind::notice,
+                           .saga_id = notice.saga_id};
+  auto unclaimed = row;
+  unclaimed.message_id = "unclaimed";
+  unclaimed.saga_id = unclaimed.message.headers["ce-sagaid"] = "";
+  unclaimed.message.payload += std::string{'\x12', '\x03'} + "c-1";
   {
     const auto store = postgres::connect({.url = system_->service_url("front")});
     const auto transaction = store->begin();
-    transaction->pending().put_waiting("front/notices", std::span(&row, 1));
+    transaction->pending().put_waiting("front/notices", std::vector{row, unclaimed});
     transaction->commit();
   }
   ASSERT_TRUE(places_of(planted).contains("front quadrille.waiting"));
   output_of(0, erasing());
-  EXPECT_EQ(count("waiting WHERE position('(erased)'::bytea IN payload) > 0", "front"), 1);
+  EXPECT_EQ(count("waiting WHERE position('(erased)'::bytea IN payload) > 0", "front"), 2);
 }
 
 TEST_F(Erasure, LeavesAPlantedValueNowhereAndKeepsThoseOfOthers) {

@@ -241,7 +241,7 @@ TEST(ExternalService, WhatAnOlderVersionHasKeptIsImportedBeforeNewMessages) {
   world.stop(instance, true);
   auto& store = world.actor("billing").store;
   if (const auto transaction = store.begin()) {
-    WaitingMessage kept{.message_id = new_uuid(), .message = bought("1")};
+    WaitingMessage kept{.message_id = new_uuid(), .message = bought("1"), .kind = PendingKind::import};
     kept.message.headers[runtime::import_header] = kept.message_id;
     transaction->pending().put_waiting("billing",
                                        std::vector{runtime::left_to_newer(kept, imports, world.clock().now())});

@@ -47,13 +47,15 @@ TEST_F(CardSummary, NamesTheMessageThatHoldsAnOverdueTimer) {
   auto& timer = *order.mutable_located()->add_deadline();
   timer.set_step("Expire");
   timer.mutable_due_at()->set_seconds(60);
-  auto& message = *order.mutable_located()->add_waiting();
+  auto& message = *timer.mutable_held_by();
   message.set_event_type("card.ParcelShipped");
   message.set_message_id("m1");
   EXPECT_THAT(summary({order}),
               ::testing::AllOf(HasSubstr("T00:01:00"),
                                HasSubstr("The pending message ParcelShipped (m1) holds back the timeout.")));
-  message.set_attempts(1);
+  timer.clear_held_by();
+  timer.set_awaits_broker(true);
+  EXPECT_THAT(summary({order}), HasSubstr("Earlier messages that order has not read from NATS hold back the timeout."));
   EXPECT_THAT(summary({order}), Not(HasSubstr("holds back")));
 }
 

@@ -25,8 +25,9 @@ class CatchUpRounds : public ::testing::Test {
     receiver_->ack(receiver_->receive(10, {}));
   }
   bool has_reached(TimePoint due) {
-    static_cast<void>(catch_up_.step(consumers_, due));  // ends a round that has begun earlier
-    return catch_up_.step(consumers_, due).handled >= due;
+    catch_up_.step(consumers_, due);  // ends a round that has begun earlier
+    catch_up_.step(consumers_, due);
+    return mark_.received_until.load() >= due;
   }
   TimePoint later(int seconds = 1) {
     clock_.set(clock_.now() + std::chrono::seconds(seconds));
@@ -86,13 +87,11 @@ TEST_F(CatchUpRounds, NameAConsumerThatTheBrokerDoesNotReport) {
 }
 
 TEST_F(CatchUpRounds, PostponeFirstCallsAfterEveryAbsence) {
-  const std::array<std::function<void()>, 2> absences{[this] { catch_up_.note_own({"events"}); },
-                                                      [this] { catch_up_.note_absence(); }};
-  for (const auto& absence : absences) {
+  for (int absence = 0; absence < 2; ++absence) {
     const auto recorded = later();
     publish("evt.0.order.order.Placed");
     clock_.set(clock_.now() + std::chrono::seconds(10));
-    absence();
+    catch_up_.note_absence();
     EXPECT_FALSE(has_reached(recorded));
     EXPECT_GT(mark_.call_wait(recorded, clock_.now()).count(), 0);
     handle("events");

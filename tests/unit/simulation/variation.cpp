@@ -27,6 +27,8 @@ quadrille::testing::World::Settings settings_of(std::uint64_t seed) {
   vary(tuning.runs_with_early_locks, {1});
   vary(tuning.slow_statement, {std::chrono::milliseconds(0)});
   vary(tuning.max_held_log_lines, {0});
+  settings.catches_up = seed % 2 == 1;
+  if (seed % 4 == 3) tuning.backlog_after = {};
   if (seed % 4 == 0) tuning.trial_runs = 100;  // every step runs under an attempt
   tuning.finishes_in_time = [random, thirds = (*random)() % 4] { return (*random)() % 3 < thirds; };
   return settings;

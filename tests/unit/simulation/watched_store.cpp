@@ -124,7 +124,7 @@ class WatchedInbox final : public Inbox, public AppliedVersions, public PendingM
                                                             const StreamName& stream) override {
     return inner_.pending().oldest_waiting(consumer, stream);
   }
-  [[nodiscard]] std::set<std::string> passed_items(std::string_view consumer, const StreamName& stream) override {
+  [[nodiscard]] std::vector<PassedMessage> passed_items(std::string_view consumer, const StreamName& stream) override {
     return inner_.pending().passed_items(consumer, stream);
   }
   [[nodiscard]] std::vector<Count> count_waiting(std::string_view consumer, std::uint64_t most) override {

@@ -86,7 +86,9 @@ nlohmann::ordered_json participant_json(const Answer& answer) {
     deadlines.push_back({{"step", deadline.step()},
                          {"key", deadline.key()},
                          {"due_at", to_rfc3339(to_time(deadline.due_at()))},
-                         {"attempts", deadline.attempts()}});
+                         {"attempts", deadline.attempts()},
+                         {"held_by", deadline.held_by().message_id()},
+                         {"awaits_broker", deadline.awaits_broker()}});
   auto& calls = shown["unknown_calls"] = nlohmann::ordered_json::array();
   for (const auto& call : answer.located().call())
     calls.push_back({{"step", call.step()},
@@ -168,6 +170,9 @@ std::string as_text(const Trace& trace, TimePoint now) {
       rows.push_back(
           {"", answer.participant(),
            "timer step " + deadline.step() + " is armed, due " + to_rfc3339(to_time(deadline.due_at())) +
+               (deadline.has_held_by() ? "; the pending message " + deadline.held_by().message_id() + " holds it back"
+                                       : "") +
+               (deadline.awaits_broker() ? "; earlier messages in NATS hold it back" : "") +
                (has_ended(trace) ? "; it fires although the saga has ended, and its step decides whether to act"
                                  : "")});
   }

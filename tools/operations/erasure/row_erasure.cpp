@@ -39,7 +39,8 @@ class RowErasure {
     // Reading comes first, so that the rows which steps need are locked only briefly.
     std::vector<std::pair<std::string, std::string>> pending;
     for_each_pending(transaction_, participant_.name, [&](const std::string& queue, const WaitingMessage& message) {
-      if (std::ranges::count(scope_.saga_ids, message.saga_id) > 0) pending.emplace_back(queue, message.message_id);
+      if (std::ranges::count(scope_.saga_ids, message.saga_id) > 0 || is_unclaimed_notice_of_person(message))
+        pending.emplace_back(queue, message.message_id);
     });
     erase_audit_texts();
     erase_arrivals();
@@ -162,19 +163,29 @@ class RowErasure {
     return erased_copy(pending.saga_id, pending.type, pending.payload).value_or(pending.payload);
   }
 
+  bool is_unclaimed_notice_of_person(const WaitingMessage& pending) {
+    if (pending.kind != PendingKind::notice || !pending.saga_id.empty() || pending.first_failed_at > scope_.pass.until)
+      return false;
+    const auto& reference = scope_.pass.reference;
+    return scope_.values
+        .read(decoded_header(pending.message, "ce-type"), pending.message.payload, {Reference::parse(reference).field})
+        .references.contains(reference);
+  }
+
   void erase_pending(const std::string& queue, const std::string& id) {
     const auto before = transaction_.pending().find_waiting(queue, id);
     if (!before || runtime::is_import(before->message)) return;
     auto after = *before;
     if (runtime::copy_in(after))
       after.message = erased_export(after.message).value_or(after.message);
-    else if (queue == runtime::notice_queue(participant_.name))
+    else if (after.kind == PendingKind::notice)
       after.message.payload =
           erased_copy(after.saga_id, decoded_header(after.message, "ce-type"), after.message.payload)
               .value_or(after.message.payload);
     else
       after.message.payload = erased_payload(to_event(after.message));
-    if (!after.step.empty() && after.first_failed_at <= scope_.pass.until) after.reason = runtime::erased_text;
+    if (!after.step.empty() && after.waits_for != WaitsFor::saga && after.first_failed_at <= scope_.pass.until)
+      after.reason = runtime::erased_text;
     if (after.message == before->message && after.reason == before->reason) return;
     // Storing a message again does not replace its headers, and those of an export can hold values.
     if (after.message.headers != before->message.headers)

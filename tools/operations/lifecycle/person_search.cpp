@@ -209,7 +209,9 @@ Texts PersonSearch::obstacles() {
   for (const auto& [id, reason] : sagas_in_flight(deployment_, sagas_))
     found.push_back("saga " + id + " is in flight: " + reason);
   const auto is_readable = [this](const WaitingMessage& pending) {
-    if (runtime::is_import(pending.message)) return false;
+    if (pending.kind == PendingKind::import) return false;
+    if (pending.kind == PendingKind::notice)
+      return values_.parse(decoded_header(pending.message, "ce-type"), pending.message.payload) != nullptr;
     try {
       const auto event = to_event(pending.message);
       return runtime::copy_in(pending) || event.stream.category == "supervision" ||

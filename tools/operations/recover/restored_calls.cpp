@@ -1,8 +1,8 @@
 #include "operations/recover/restored_calls.hpp"
 
-#include "compat/refusal_text.hpp"
 #include "core/key.hpp"
 #include "http/body.hpp"
+#include "operations/recover/compat/refusal_text.hpp"
 #include "quadrille/control/v1/history.pb.h"
 #include "runtime/calls/step_calls.hpp"
 #include "runtime/engine/job.hpp"

@@ -1,0 +1,169 @@
+#include "runtime/commands/notice_job.hpp"
+
+#include "core/key.hpp"
+#include "runtime/engine/pending_retry.hpp"
+#include "runtime/steps/exports.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+namespace {
+
+bool may_still_open(const Wait& wait) {
+  return wait.state == Wait::State::unknown || wait.state == Wait::State::paused;
+}
+
+MessagePtr command_of(const NoticeTry& notice) {
+  const auto& part = notice.context.part;
+  return part.parse(part.step(notice.message.step).declared->input, notice.message.message.payload);
+}
+
+CommandRequest request_of(const NoticeTry& notice, std::chrono::milliseconds patience) {
+  auto request = NoticeTerms(notice.message).request;
+  request.notice = notice.is_stored ? CommandRequest::Notice::stored : CommandRequest::Notice::arriving;
+  request.patience = patience;
+  return request;
+}
+
+void store_notice(JobRows& rows, NoticeTry& notice, const WaitingMessage& row) {
+  std::erase_if(rows.new_notices, [&](const auto& other) { return other.message_id == row.message_id; });
+  rows.pending[notice.name()] = rows.new_notices.emplace_back(row);
+  notice.result = NoticeTry::Result::pending;
+}
+
+}  // namespace
+
+PendingName NoticeTry::name() const { return {notice_queue(context.part.name()), message.message_id}; }
+
+bool NoticeTry::is_current(JobRows& rows) const {
+  const auto& row = rows.find_pending(name());
+  if (!row) return !is_stored;
+  return row->version == message.version && row->attempts == message.attempts && row->state != Waiting::parked &&
+         row->due_at <= std::max(message.due_at, rows.now) && row->message.payload == message.message.payload;
+}
+
+void NoticeTry::keep(JobRows& rows) {
+  if (!is_stored && !health.is_full()) store_notice(rows, *this, message);
+}
+
+void NoticeTry::end(JobRows& rows, const Job& job, Result how) {
+  result = how;
+  if (rows.find_pending(name())) finish_message(rows, name().first, message, job, context.log);
+}
+
+void NoticeTry::fail(JobRows& rows, const Job& job, Failure failure) {
+  auto row = message;
+  failure.step = row.step;
+  if (const auto cause = job.cause(); !cause.id.empty()) {  // the notice has found its saga
+    row.saga_id = row.message.headers["ce-sagaid"] = cause.saga_id;
+    row.message.headers["ce-id"] = cause.id;
+  }
+  put_off_message(rows, retry, row, job, std::move(failure), context.log);
+  if (row.state == Waiting::parked) row.version = parked_notice_version;
+  store_notice(rows, *this, row);
+}
+
+void NoticeTry::refuse(JobRows& rows, const Job& job, const Wait& wait, const std::string& objection) {
+  const NoticeTerms terms(message);
+  const bool is_early = may_still_open(wait) && objection.empty();
+  if (is_early && !is_stored) return keep(rows);
+  if (is_early && !is_last) {
+    // The event that opens the wait wakes the notice, so these tries only cover a wake-up that is lost.
+    const auto pause = std::clamp<TimePoint::duration>((rows.now - terms.received_at) / 2,
+                                                       std::chrono::milliseconds(500), std::chrono::minutes(5));
+    auto row = message;
+    row.due_at = rows.now < terms.keep_until ? std::min(rows.now + pause, terms.keep_until) : rows.now + pause;
+    row.attempts = 0;
+    row.reason = notice_is_early;
+    row.waits_for = WaitsFor::saga;
+    return store_notice(rows, *this, row);
+  }
+  if (wait.has_succeeded) return end(rows, job, Result::duplicate);
+  if (terms.may_be_dropped) return end(rows, job, Result::dropped);
+  if (is_early && !wait.has_events) return end(rows, job, Result::unclaimed);
+  const auto cause = is_early ? "its wait has not opened in time" : objection.empty() ? "its wait is over" : objection;
+  fail(rows, job,
+       {Failure::Kind::permanent,
+        "no step takes this notice, because " + cause +
+            "; check the payment or other matter at the provider, and discard the notice",
+        ReasonClass::business});
+}
+
+void NoticeTry::report() const {
+  if (result == Result::none || result == Result::pending) return;
+  const auto* label = result == Result::handled ? "handled" : result == Result::duplicate ? "duplicate" : "dropped";
+  context.instruments.metrics.add(telemetry::Counter::notices, {label});
+  if (result != Result::unclaimed) return;
+  health.note_unclaimed(context.clock.now());
+  context.log.warn("notice dropped: no saga has claimed it in time",
+                   {.step = message.step, .event = message.message_id});
+}
+
+NoticeJob::NoticeJob(JobSource& its_source, const NoticeTry& notice, const std::string& key,
+                     std::chrono::milliseconds patience)
+    : CommandJob(its_source, notice.context, notice.retry, notice.context.part.step(notice.message.step), key,
+                 command_of(notice), request_of(notice, patience)),
+      notice_(notice) {
+  notice_.message.aggregate = index_key(key);
+}
+
+void NoticeJob::request(RowRequest& rows) {
+  CommandJob::request(rows);
+  rows.pending.insert(notice_.name());
+  rows.notice_streams.insert(notice_.message.stream);
+}
+
+bool NoticeJob::admit(JobRows& rows) {
+  if (!state.decision && !state.failure) {
+    const auto oldest = rows.oldest_notices.find(notice_.message.stream);
+    // The clocks of two instances may differ, so an arriving notice follows every other one that is not parked.
+    is_behind_ = !notice_.is_stored && oldest != rows.oldest_notices.end() &&
+                 oldest->second != notice_.message.version && oldest->second != parked_notice_version;
+    if (is_behind_ || !notice_.is_current(rows)) return false;
+    if (may_still_open(wait())) forget_refusal();
+  }
+  return CommandJob::admit(rows);
+}
+
+void NoticeJob::record(JobRows& rows, bool admitted) {
+  using enum NoticeTry::Result;
+  CommandJob::record(rows, admitted);
+  notice_.result = none;
+  if (!notice_.is_current(rows)) return;
+  if (is_behind_) return notice_.keep(rows);
+  if (is_replayed()) return notice_.end(rows, *this, duplicate);
+  if (state.failure) return notice_.fail(rows, *this, *state.failure);
+  const auto& step = *notice_.context.part.step(step_name()).declared;
+  if (!admitted || !state.decision || !objection().empty() || (step.cancels && state.decision->events.empty()))
+    return notice_.refuse(rows, *this, wait(), objection());
+  notice_.end(rows, *this, !state.decision->events.empty() || step.emits().empty() ? handled : duplicate);
+}
+
+void NoticeJob::finished() {
+  if (state.cancelled) notice_.result = NoticeTry::Result::none;
+  if (!state.cancelled && !state.failure) answer();  // logs and counts the command
+  notice_.report();
+  result_.set_value(notice_.result);
+}
+
+UnclaimedNoticeJob::UnclaimedNoticeJob(JobSource& its_source, NoticeTry notice, std::optional<Failure> failure)
+    : Job(its_source, {.id = notice.message.message_id, .key = notice.message.message_id, .is_notice = true}),
+      notice_(std::move(notice)) {
+  state.not_admitted = true;
+  state.failure = std::move(failure);
+}
+
+void UnclaimedNoticeJob::record(JobRows& rows, bool /*admitted*/) {
+  notice_.result = NoticeTry::Result::none;
+  const auto& row = rows.find_pending(notice_.name());
+  // The event that opens its wait names its aggregate.
+  if (!row || row->aggregate != notice_.message.aggregate || !notice_.is_current(rows)) return;
+  if (state.failure) return notice_.fail(rows, *this, *state.failure);
+  notice_.refuse(rows, *this, {}, {});
+}
+
+void UnclaimedNoticeJob::finished() {
+  if (!state.cancelled) notice_.report();
+}
+
+}  // namespace quadrille::runtime

@@ -1,0 +1,71 @@
+#pragma once
+
+#include "runtime/commands/command_job.hpp"
+#include "runtime/commands/notice_health.hpp"
+#include "runtime/commands/stored_notice.hpp"
+
+namespace quadrille::runtime {
+
+/// One try of a notice. It keeps the notice's pending message, in the transaction that commits the try.
+struct NoticeTry {
+  const Engine::Context& context;
+  const RetryPolicy& retry;
+  NoticeHealth& health;
+  WaitingMessage message;
+  bool is_stored = false;  ///< otherwise its request waits for this try
+  bool is_last = false;    ///< it waits no longer if it is early
+
+  /// What the transaction has made of the notice.
+  enum class Result : std::uint8_t { none, pending, handled, duplicate, dropped, unclaimed } result = Result::none;
+
+  [[nodiscard]] PendingName name() const;
+  /// False if another try, another delivery or an operator has been first.
+  [[nodiscard]] bool is_current(JobRows& rows) const;
+  /// Stores an arriving notice for the poller, unless the store is full.
+  void keep(JobRows& rows);
+  void end(JobRows& rows, const Job& job, Result how);
+  void fail(JobRows& rows, const Job& job, Failure failure);
+  /// No step has taken the notice. `objection`: see CommandJob::objection().
+  void refuse(JobRows& rows, const Job& job, const Wait& wait, const std::string& objection);
+  /// Follows the commit.
+  void report() const;
+};
+
+/// A notice as the command of its step.
+class NoticeJob final : public CommandJob {
+ public:
+  NoticeJob(JobSource& its_source, const NoticeTry& notice, const std::string& key,
+            std::chrono::milliseconds patience = {});
+
+  void request(RowRequest& rows) override;
+  [[nodiscard]] bool admit(JobRows& rows) override;
+  void record(JobRows& rows, bool admitted) override;
+  void cancelled() override {}
+  void finished() override;
+  [[nodiscard]] const std::string& polled_id() const override { return notice_.message.message_id; }
+  /// The result, once it has committed.
+  [[nodiscard]] std::future<NoticeTry::Result> result() { return result_.get_future(); }
+
+ private:
+  NoticeTry notice_;
+  bool is_behind_ = false;  ///< an earlier notice of its key is stored
+  std::promise<NoticeTry::Result> result_;
+};
+
+/// A stored notice that names no known aggregate, or that this version cannot read.
+class UnclaimedNoticeJob final : public Job {
+ public:
+  UnclaimedNoticeJob(JobSource& its_source, NoticeTry notice, std::optional<Failure> failure = std::nullopt);
+
+  void request(RowRequest& rows) override { rows.pending.insert(notice_.name()); }
+  [[nodiscard]] bool admit(JobRows& /*rows*/) override { return false; }
+  void decide(UnitOfWork& /*unit*/) const override {}
+  void record(JobRows& rows, bool admitted) override;
+  void finished() override;
+  [[nodiscard]] std::string polled_step() const override { return notice_.message.step; }
+
+ private:
+  NoticeTry notice_;
+};
+
+}  // namespace quadrille::runtime

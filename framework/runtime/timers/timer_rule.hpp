@@ -1,0 +1,22 @@
+#pragma once
+
+#include "ports/store.hpp"
+
+namespace quadrille::runtime {
+
+/// Why a timer that is due may not run yet.
+struct TimerHold {
+  const WaitingMessage* message = nullptr;  ///< null: the participant has not received the broker's earlier messages
+};
+
+/// A timer acts on the absence of a message, so it must not overtake one that has come in time. Empty if it may run.
+/// `received_until` is that of BacklogMark, and has to be read before `pending`.
+[[nodiscard]] std::optional<TimerHold> what_holds(const Deadline& timer, TimePoint received_until,
+                                                  std::span<const WaitingMessage> pending);
+
+/// The pending messages that what_holds() needs for these timers. Those behind a message that has failed are left out.
+[[nodiscard]] std::vector<WaitingMessage> messages_before(std::span<const Deadline> timers, Transaction& transaction,
+                                                          const std::string& participant,
+                                                          std::span<const std::string> abilities);
+
+}  // namespace quadrille::runtime
