@@ -44,8 +44,10 @@ add_dependencies(bench-lookup quadrille shop-order shop-payment shop-inventory s
 quadrille_program(bench-year SOURCES year_bench.cpp DEPS quadrille::shop_load QuadrilleDep::pqxx)
 add_dependencies(bench-year quadrille shop-order shop-payment shop-inventory shop-shipping)
 
+quadrille_program(bench-distance SOURCES card/distance.cpp DEPS Threads::Threads)
+
 add_custom_target(benchmarks)
-add_dependencies(benchmarks bench-checker bench-lookup bench-path bench-replay bench-styles bench-tracker bench-year)
+add_dependencies(benchmarks bench-checker bench-distance bench-lookup bench-path bench-replay bench-styles bench-tracker bench-year)
 
 if(PROJECT_IS_TOP_LEVEL)  # a parent project has no purchase_contract
   quadrille_program(bench-purchase SOURCES purchase/main.cpp DEPS purchase_contract quadrille::framework)
