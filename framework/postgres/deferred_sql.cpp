@@ -33,7 +33,7 @@ DeferredFaults send_deferred(Session& session, PlainStatements& plain,
   DeferredFaults faults;
   // The statements go in growing parts, so that slow ones are noticed before they have held up the batch for long.
   for (std::size_t begin = 0, end = 0; begin < statements.size() && !faults.failed; begin = end, origins.clear()) {
-    end = std::min(statements.size(), begin == 0 ? 4 : begin + 32);
+    end = std::min(statements.size(), begin == 0 ? 4 : begin + 8 * begin);
     const auto first = commands.size();
     for (auto i = begin; i < end; ++i) {
       const auto& parameters = statements[i]->parameters;

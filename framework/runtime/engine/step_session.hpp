@@ -69,6 +69,8 @@ class StepSession final : public StepDatabase {
   [[nodiscard]] const ReadGuard& reads() const { return reads_; }
 
  private:
+  /// The deferred statements are still sent, to check their results, and then undone. False if they cannot be.
+  [[nodiscard]] bool defer_undo();
   /// Ends a run that has to start again. It is no std::exception, so it passes a step's own handlers.
   struct Restart {};
   [[noreturn]] void restart(Rerun reason);

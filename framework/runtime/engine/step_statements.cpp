@@ -4,10 +4,19 @@
 #include "runtime/engine/step_session.hpp"
 
 namespace quadrille::runtime {
+namespace {
+
+std::string with_parameters(const SqlCommand& statement) {
+  auto text = statement.text;
+  for (const auto& parameter : statement.parameters) text.append(1, '\0').append(parameter);
+  return text;
+}
+
+}  // namespace
 
 std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const std::string> parameters) {
   const bool undoes = statement == detail::undo_sql_statement;
-  if (undoes && !is_open_ && !has_deferred_sql_) return {};
+  if (undoes && !is_open_ && (!has_deferred_sql_ || defer_undo())) return {};
   ReadGuard::Statement one{{std::string(statement), {parameters.begin(), parameters.end()}}, {}};
   auto& effects = one.effects;
   guarded([&] { effects = environment_.store.inspect(statement, !is_open_); });
@@ -28,7 +37,8 @@ std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const
   const auto checks = reads_.checks_before(one);
   const char* reason = why_not_deferred(effects);
   if (reason == nullptr) {
-    if (effects.shape.only_confirms) one.rows = {SqlRow{"1"}};
+    if (effects.shape.only_confirms && !environment_.fruitless_writes.contains(with_parameters(one)))
+      one.rows = {SqlRow{"1"}};
     auto deferred =
         checks.empty() || !has_slow_query_ ? reads_.deferred(checks, one) : std::vector<DeferredStatement>();
     std::ranges::move(deferred, std::back_inserter(result_.deferred.changes));
@@ -74,7 +84,19 @@ std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const
   }
   if (rerun) restart(*rerun);
   reads_.note_control(control, undoes);
+  if (effects.shape.only_confirms) environment_.fruitless_writes.set(with_parameters(one), one.rows.empty());
   return std::move(one.rows);
+}
+
+bool StepSession::defer_undo() {
+  auto& changes = result_.deferred.changes;
+  const auto is_statement = [](const auto& change) { return std::holds_alternative<DeferredStatement>(change); };
+  if (!may_defer_ || has_queried_ || !std::ranges::all_of(changes, is_statement)) return false;
+  const auto write = std::get<DeferredStatement>(changes.front()).write;
+  changes.insert(changes.begin(), DeferredStatement{"SAVEPOINT quadrille_undone", {}, write});
+  changes.emplace_back(DeferredStatement{"ROLLBACK TO quadrille_undone", {}, write});
+  changes.emplace_back(DeferredStatement{"RELEASE quadrille_undone", {}, write});
+  return true;
 }
 
 const char* StepSession::why_not_deferred(const SqlEffects& statement) const {

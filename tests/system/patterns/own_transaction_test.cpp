@@ -108,6 +108,20 @@ TEST_F(OwnTransaction, DiscardedRunLeavesNoLineInTheLog) {
   EXPECT_GT(counted("step_reruns_total", "wrong_prediction"), 0);
 }
 
+TEST_F(OwnTransaction, SoldOutSalesUndoTheirWritesWithoutOne) {
+  create("CREATE TABLE shelf AS SELECT 0 AS item, 1000 AS n UNION SELECT 1, 0");
+  sell([](Step& step, int sale) {
+    step.query("INSERT INTO sales VALUES ($1)", sale);
+    if (!step.query("UPDATE shelf SET n = n - 1 WHERE item = $1 AND n > 0 RETURNING 1", sale % 2).empty()) return true;
+    step.undo_sql();
+    return false;
+  });
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales WHERE id % 2 = 0"), sales / 2);
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales"), sales / 2);
+  EXPECT_EQ(sql("kiosk", "SELECT sum(n) FROM shelf"), 1000 - sales / 2);
+  EXPECT_LE(counted("step_own_transactions_total", "other_statement"), 0);
+}
+
 /// The slow queries end only when all other sales have committed, so any wait for them fails the test.
 TEST_F(OwnTransaction, SlowQueryDelaysNoStepOnOtherRows) {
   create(R"(CREATE TABLE wallets AS SELECT id, 0 AS n FROM generate_series(0, 99) AS id;
