@@ -8,12 +8,14 @@
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 
+#include <algorithm>
 #include <concepts>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 /// What generated code stands on. A service author derives from the generated class and never names these.
 namespace quadrille {
@@ -56,6 +58,29 @@ concept Storable = requires(const State& state, State& other) {
   other.restore(state.snapshot());
 };
 
+namespace detail {
+
+/// The definition of a message, and of each message and enum that its fields use at any depth.
+inline std::string full_definition(const google::protobuf::Descriptor& root) {
+  std::string text;
+  std::vector<const google::protobuf::Descriptor*> types{&root};
+  const auto is_listed = [&](const auto* type) { return std::ranges::count(types, type) > 0; };
+  const auto add = [&](const auto* type) {  // a message's definition includes the types that are declared in it
+    if (type != nullptr && !is_listed(type->containing_type())) text += type->DebugString();
+  };
+  add(&root);
+  for (std::size_t next = 0; next < types.size(); ++next)
+    for (int i = 0; i < types[next]->field_count(); ++i) {
+      const auto& field = *types[next]->field(i);
+      add(field.enum_type());
+      if (field.message_type() != nullptr && !is_listed(field.message_type()))
+        add(types.emplace_back(field.message_type()));
+    }
+  return text;
+}
+
+}  // namespace detail
+
 template <std::default_initializable State, class... Events>
 class AggregateOf final : public Aggregate {
  public:
@@ -71,7 +96,7 @@ class AggregateOf final : public Aggregate {
   }
   [[nodiscard]] std::string shape() const override {
     if constexpr (Storable<State>) {
-      auto text = Stored<State>::descriptor()->DebugString();
+      auto text = detail::full_definition(*Stored<State>::descriptor());
       if constexpr (requires { State::snapshot_revision; }) text += std::to_string(State::snapshot_revision);
       return text;
     }

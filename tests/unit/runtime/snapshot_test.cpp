@@ -4,6 +4,7 @@
 #include "runtime/steps/unit_of_work.hpp"
 #include "shop/payment/v1/payment.quadrille.hpp"
 
+#include <google/protobuf/struct.pb.h>
 #include <google/protobuf/wrappers.pb.h>
 #include <gtest/gtest.h>
 
@@ -93,6 +94,21 @@ TEST_F(Snapshots, OfAnotherShapeAreNotUsedAndMadeAnew) {
   EXPECT_EQ(first.all, 300U);
   EXPECT_EQ(first.read, 300U) << "all of it, once";
   EXPECT_LE(lapse(now, 1).read, 1U);
+}
+
+TEST_F(Snapshots, DependOnEachTypeThatTheirMessageUses) {
+  using namespace google::protobuf;
+  struct Nested {
+    [[nodiscard]] ListValue snapshot() const { return values; }
+    void restore(const ListValue& stored) { values = stored; }
+    ListValue values;
+  };
+  const auto shape = AggregateOf<Nested>().shape();
+  for (const auto& part :
+       {Value::descriptor()->DebugString(), Struct::descriptor()->DebugString(), NullValue_descriptor()->DebugString()})
+    EXPECT_NE(shape.find(part), std::string::npos) << part;
+  EXPECT_EQ(AggregateOf<Lapses<1>>().shape(), UInt64Value::descriptor()->DebugString() + "1")
+      << "as in earlier releases";
 }
 
 TEST_F(Snapshots, AreNothingThatAStateHasToHave) {
