@@ -31,6 +31,7 @@ class Broker : public ::testing::Test {
   }
   std::vector<std::string> codes() const {
     BrokerFacts facts;
+    facts.registered = {"loyalty", "order"};
     if (!stream_.is_null()) facts.streams["EVT"] = stream_.dump();
     for (const auto& [name, config] : more_streams_) facts.streams[name] = config.dump();
     for (const auto& [name, config] : consumers_) facts.consumers["EVT"][name] = config.dump();
@@ -102,6 +103,13 @@ TEST_F(Broker, WithOtherStreamSettingsIsRefusedAsByDeploy) {
 
 TEST_F(Broker, WithAConsumerOfNobodyIsToldSo) {
   consumers_["legacy"] = {{"durable_name", "legacy"}};
+  EXPECT_THAT(codes(), ElementsAre("QDR194"));
+}
+
+TEST_F(Broker, AcceptsTheConsumersOfARegisteredParticipantOutsideTheContracts) {
+  consumers_["loyalty-order-0"] = {{"durable_name", "loyalty-order-0"}};
+  EXPECT_THAT(codes(), IsEmpty());
+  consumers_["order-loyalty-0"] = {{"durable_name", "order-loyalty-0"}};
   EXPECT_THAT(codes(), ElementsAre("QDR194"));
 }
 

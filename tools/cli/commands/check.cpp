@@ -12,6 +12,7 @@
 #include "graph/shape.hpp"
 #include "jetstream/tool_settings.hpp"
 #include "operations/inspect/inspect.hpp"
+#include "support/deployment/registry.hpp"
 #include "support/terminal/table.hpp"
 
 #include <algorithm>
@@ -50,6 +51,14 @@ void append(std::vector<checker::Finding>& findings, std::vector<checker::Findin
   findings.insert(findings.end(), std::make_move_iterator(more.begin()), std::make_move_iterator(more.end()));
 }
 
+std::set<std::string> registered_participants(const jetstream::JetStreamSettings& settings) try {
+  std::set<std::string> names;
+  for (const auto& registration : deploy::read_registry(settings)) names.insert(registration.participant());
+  return names;
+} catch (const Error&) {
+  return {};  // nothing is deployed, or this user may not read the registry
+}
+
 /// What runs, where the caller says where it is.
 void look_at_servers(const CheckOptions& options, const contract::Model& model,
                      std::vector<checker::Finding>& findings) {
@@ -61,7 +70,8 @@ void look_at_servers(const CheckOptions& options, const contract::Model& model,
     const jetstream::ServerApi api(settings);
     if (options.as.empty()) {
       const checker::Graph graph(model);
-      const auto facts = inspect::read_broker(api, model, options.replicas);
+      auto facts = inspect::read_broker(api, model, options.replicas);
+      facts.registered = registered_participants(settings);
       append(findings, inspect::judge_broker(facts, graph, checker::sagas(graph)));
     } else {
       const auto* participant = model.find_participant(options.as);

@@ -6,6 +6,7 @@
 #include "postgres/server_settings.hpp"
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,7 @@ struct BrokerFacts {
   std::map<std::string, std::map<std::string, std::string>> consumers;  ///< stream -> name -> configuration
   std::uint32_t replicas = 1;                                           ///< that the streams should have
   std::string exceeded_limit;                                           ///< by deploying the contracts
+  std::set<std::string> registered;                                     ///< the participants in the registry
 };
 
 /// Throws Error when the server does not answer. With 0 `replicas`, those of `EVT` count as wanted.

@@ -47,10 +47,16 @@ class Judge {
     for (const auto& [stream, consumers] : facts_.consumers)
       for (const auto& [name, config] : consumers)
         if (!asked_for.contains(stream + "/" + name) && json::parse(config).contains("durable_name") &&
-            of_our_streams(stream))
+            of_our_streams(stream) && !is_of_another_team(name))
           add("QDR194", Severity::warning, {}, stream + "/" + name,
               "consumer " + name + " of stream " + stream + " exists, but no contract declares it",
               "remove it if its participant is gone, or give its contract to the check");
+  }
+
+  /// A consumer's name begins with that of its participant.
+  [[nodiscard]] bool is_of_another_team(const std::string& consumer) const {
+    const auto participant = consumer.substr(0, consumer.find('-'));
+    return facts_.registered.contains(participant) && graph_.model().find_participant(participant) == nullptr;
   }
 
   void stream_configurations() {
