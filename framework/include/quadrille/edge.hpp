@@ -92,6 +92,7 @@ class Edge {
   }
 
   /// GET `path`/{key} answers with what `show` makes of the aggregate's state; 404 when it has no events.
+  /// The ETag is the aggregate's version. A command whose If-Match header names another one gets 412.
   template <class AggregateType, class Show>
   void view(std::string path, Show show) {
     using View = std::decay_t<decltype(std::as_const(show)(path, std::declval<const AggregateType&>().state()))>;

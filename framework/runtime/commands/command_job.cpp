@@ -236,6 +236,10 @@ void CommandJob::decide(UnitOfWork& unit) const {
   if (const auto* aggregate = request_.may_access ? unit.state(about.key) : nullptr;
       aggregate != nullptr && !request_.may_access(*aggregate))
     throw Error(Disposition::park, "the caller has no access to this aggregate");
+  // A command that has made a call has passed this check before, and runs to its outcome.
+  is_stale_ = !request_.if_match.empty() && !matches_version(request_.if_match, unit.version(about.key)) &&
+              std::ranges::none_of(unit.journal().calls.records, &CallRecord::is_open);
+  if (is_stale_) throw Error(Disposition::park, "the aggregate does not have the version in If-Match");
   unit.run(step_, *command_, cause_);
 }
 
@@ -325,6 +329,7 @@ http::Response CommandJob::response() const {
     metrics.add(telemetry::Counter::idempotency_requests, {"replayed"});
     return {stored_.status, stored_.response, content_type, {{"Idempotency-Replayed", "true"}}};
   }
+  if (state.failure && is_stale_) return stale_version();
   if (state.failure) {
     auto failure = *state.failure;
     // The command is not over. The calls of a cancelled job are still open in the database, so its timer runs it again.

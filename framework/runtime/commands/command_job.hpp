@@ -84,6 +84,7 @@ class CommandJob : public Job {
   std::promise<http::Response> promise_;
   bool answered_ = false;
   bool is_replayed_ = false;
+  mutable std::atomic<bool> is_stale_ = false;  ///< its last run has failed the If-Match header
 };
 
 }  // namespace quadrille::runtime

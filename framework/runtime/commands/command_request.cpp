@@ -83,6 +83,12 @@ CommandRequest library_request(const google::protobuf::Message& command, const s
           .trace_context = telemetry::sampler().next("")};
 }
 
+bool matches_version(const std::string& if_match, std::uint64_t version) {
+  auto list = "," + if_match + ",";
+  std::ranges::replace_if(list, [](char c) { return c == ' ' || c == '\t'; }, ',');
+  return version > 0 && (if_match == "*" || list.find("," + entity_tag(version) + ",") != std::string::npos);
+}
+
 std::chrono::seconds preferred_wait(std::string_view header) {
   constexpr int max_seconds = 30;
   std::vector<std::string> preferences(1);  // without quotes and spaces
@@ -136,7 +142,8 @@ std::variant<CommandRequest, http::Response> parse_command_request(const Edge::C
                         .trace_context = telemetry::sampler().next(
                             join_trace_context(request.header("traceparent"), request.header("tracestate"))),
                         .caller_traceparent = request.header("traceparent"),
-                        .may_access = callers.access_of(caller)};
+                        .may_access = callers.access_of(caller),
+                        .if_match = request.header("if-match")};
 }
 
 }  // namespace quadrille::runtime

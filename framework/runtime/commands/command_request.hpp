@@ -26,7 +26,13 @@ struct CommandRequest {
   std::function<bool(const Aggregate&)> may_access = {};  ///< see Edge::access(); empty if every caller may
   /// A notice has no caller who could send it again.
   enum class Notice : std::uint8_t { no, arriving, stored } notice = Notice::no;
+  std::string if_match = {};  ///< the header; empty if the command is unconditional
 };
+
+/// The ETag of an aggregate with this version.
+[[nodiscard]] inline std::string entity_tag(std::uint64_t version) { return '"' + std::to_string(version) + '"'; }
+/// Whether an If-Match header (RFC 9110) admits this version. An aggregate without events matches nothing.
+[[nodiscard]] bool matches_version(const std::string& if_match, std::uint64_t version);
 
 /// A provider may change the body of a repeated delivery, so only its id is compared.
 inline constexpr const char* webhook_hash = "webhook";

@@ -189,7 +189,7 @@ Response EdgeService::view(const Edge::ViewRoute& route, const Request& request)
   const auto* aggregate = is_key(key) ? unit.state(key) : nullptr;
   if (aggregate == nullptr || (may_access && !may_access(*aggregate))) return no_such_aggregate(part_.declared().aggregate, key);
   const auto shown = is_personal ? personal->second(key, *aggregate, caller) : route.show(key, *aggregate);
-  return {200, json_of(*shown) + "\n", "application/json", {}};
+  return {200, json_of(*shown) + "\n", "application/json", {{"ETag", entity_tag(unit.version(key))}}};
 }
 
 }  // namespace quadrille::runtime

@@ -74,6 +74,9 @@ class OpenApiWriter {
       operation["parameters"].erase(0);
       operation["requestBody"]["content"]["application/json"]["schema"] = {{"type", "object"}};
       add_problem(operation, "401", "The signature is invalid.");
+    } else {
+      operation["parameters"].push_back({{"name", "If-Match"}, {"in", "header"}, {"schema", {{"type", "string"}}}});
+      add_problem(operation, "412", "If-Match does not name the current ETag of the aggregate's view.");
     }
     add_operation(route.path, "post", std::move(operation));
   }
@@ -96,6 +99,7 @@ class OpenApiWriter {
       "responses": {"200": {"description": "The current state of the aggregate."}}})");
     operation["operationId"] = unique_id("get" + route.path);
     operation["responses"]["200"]["content"]["application/json"]["schema"] = schema(route.type);
+    operation["responses"]["200"]["headers"]["ETag"]["schema"]["type"] = "string";
     add_problem(operation, "404", "No aggregate has this key.");
     add_operation(route.path + "/{key}", "get", std::move(operation));
   }

@@ -48,6 +48,12 @@ http::Response key_in_use(bool same_request, const telemetry::Metrics& metrics) 
   return response;
 }
 
+http::Response stale_version() {
+  return http::problem(412, "Precondition failed",
+                       "If-Match does not name the current version. Nothing was changed. Read the view again, and "
+                       "send its ETag with the quotes and without W/.");
+}
+
 http::Response invalid_signature() {
   return http::problem(401, "Invalid signature", "The request's signature or token was not accepted.");
 }

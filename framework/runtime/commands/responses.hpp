@@ -22,5 +22,6 @@ namespace quadrille::runtime {
 [[nodiscard]] http::Response no_such_aggregate(const std::string& name, const std::string& key);
 /// For a continuing command that is early or unmatched; the two look the same.
 [[nodiscard]] http::Response no_saga_waits(const std::string& step, const std::string& value);
+[[nodiscard]] http::Response stale_version();
 
 }  // namespace quadrille::runtime

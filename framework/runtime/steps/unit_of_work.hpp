@@ -65,6 +65,8 @@ class UnitOfWork {
   void fold(std::span<const StreamRest> streams, const std::map<StreamName, History>& histories);
   /// Folds no further, only reads. nullptr where the aggregate has no events.
   [[nodiscard]] const Aggregate* state(const std::string& key);
+  /// The version of the aggregate's stream; 0 if it has no events.
+  [[nodiscard]] std::uint64_t version(const std::string& key) { return loaded(key).version; }
   /// Runs a step. What it says is folded into its aggregate at once, for later steps of this unit. Throws what the step
   /// throws; the whole unit is then void.
   StepResult run(const PlannedStep& step, const google::protobuf::Message& trigger, Cause cause);
