@@ -47,10 +47,14 @@ class HistoryStore {
   [[nodiscard]] virtual std::map<std::uint64_t, std::string> records(std::span<const std::string> saga_ids,
                                                                      std::uint64_t after) = 0;
 
-  /// The sagas with this saga id, event id or aggregate key, each with the time of a matching event.
+  /// The sagas with this saga id, event id, aggregate key or correlation value, each with the time of a matching event.
   [[nodiscard]] virtual std::map<std::string, TimePoint> find_sagas(const std::string& id) = 0;
   [[nodiscard]] virtual std::map<std::uint64_t, Event> saga_events(const std::string& saga_id, std::uint64_t after) = 0;
   [[nodiscard]] virtual std::map<std::uint64_t, Event> stream_events(const StreamName& stream, std::uint64_t after) = 0;
+  /// It may skip an event whose transaction is still open.
+  [[nodiscard]] virtual std::map<std::uint64_t, Event> all_events(std::uint64_t after) = 0;
+  /// The fingerprints of the keys whose aggregates retention has moved to archives. Empty after the last page.
+  [[nodiscard]] virtual std::map<std::uint64_t, std::uint64_t> archived_keys(std::uint64_t after) = 0;
   /// The idempotency keys of the commands for this step and saga whose responses are still stored. Reads all of the
   /// step's responses.
   [[nodiscard]] virtual std::vector<std::string> command_keys(const std::string& step, const std::string& saga_id) = 0;

@@ -36,6 +36,23 @@ constexpr Statement select_matching_sagas{"find sagas", R"(
   ) AS matches GROUP BY saga_id)",
                                           Statement::Effect::reads};
 
+// The same recursion lists the few fields. A shared aggregate has many sagas, so the event must contain the value.
+constexpr Statement select_correlated_sagas{"find sagas by a correlation value", R"(
+  WITH RECURSIVE c (name) AS (
+    SELECT min(category) FROM quadrille.events
+    UNION ALL
+    SELECT (SELECT min(category) FROM quadrille.events WHERE category > c.name) FROM c WHERE c.name IS NOT NULL),
+  f (name) AS (
+    SELECT min(field) FROM quadrille.correlations
+    UNION ALL
+    SELECT (SELECT min(field) FROM quadrille.correlations WHERE field > f.name) FROM f WHERE f.name IS NOT NULL)
+  SELECT e.* FROM f CROSS JOIN c CROSS JOIN LATERAL (
+    SELECT saga_id, (extract(epoch FROM recorded_at) * 1000000)::bigint FROM quadrille.events
+    WHERE category = c.name AND position(convert_to($1::text, 'UTF8') IN payload) > 0
+      AND key = (SELECT key FROM quadrille.correlations WHERE field = f.name AND value = $1::text)
+    ORDER BY version LIMIT 1) AS e)",
+                                            Statement::Effect::reads};
+
 /// `selection` yields rows of quadrille.events with one more column, `place`, by which they are paged.
 std::map<std::uint64_t, Event> read_event_page(Session& session, const std::string& selection,
                                                const std::vector<std::string>& parameters) {
@@ -79,7 +96,8 @@ std::map<std::uint64_t, std::string> PostgresHistory::records(std::span<const st
 }
 
 std::map<std::string, TimePoint> PostgresHistory::find_sagas(const std::string& id) {
-  const auto rows = session_.run(select_matching_sagas, {id});
+  auto rows = session_.run(select_matching_sagas, {id});
+  if (rows.size() == 0) rows = session_.run(select_correlated_sagas, {id});
   std::map<std::string, TimePoint> sagas;
   for (std::size_t i = 0; i < rows.size(); ++i) sagas[rows.text(i, 0)] = rows.time(i, 1);
   return sagas;
@@ -95,6 +113,23 @@ std::map<std::uint64_t, Event> PostgresHistory::saga_events(const std::string& s
 std::map<std::uint64_t, Event> PostgresHistory::stream_events(const StreamName& stream, std::uint64_t after) {
   return read_event_page(session_, "SELECT *, version AS place FROM quadrille.events WHERE category = $2 AND key = $3",
                          {std::to_string(after), stream.category, stream.key});
+}
+
+std::map<std::uint64_t, Event> PostgresHistory::all_events(std::uint64_t after) {
+  return read_event_page(session_, "SELECT *, position AS place FROM quadrille.events", {std::to_string(after)});
+}
+
+std::map<std::uint64_t, std::uint64_t> PostgresHistory::archived_keys(std::uint64_t after) {
+  constexpr std::uint64_t sign = 1ULL << 63U;  // flipping it gives signed numbers positions in the same order
+  const auto rows =
+      session_.run_once("SELECT fingerprint FROM quadrille.archived_keys WHERE fingerprint > $1 ORDER BY 1 LIMIT 10000",
+                        std::vector{std::to_string(static_cast<std::int64_t>(after ^ sign))});
+  std::map<std::uint64_t, std::uint64_t> page;
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    const auto fingerprint = static_cast<std::uint64_t>(std::stoll(rows.text(i, 0)));
+    page[fingerprint ^ sign] = fingerprint;
+  }
+  return page;
 }
 
 std::vector<std::string> PostgresHistory::command_keys(const std::string& step, const std::string& saga_id) {

@@ -91,9 +91,8 @@ class Planner {
       if (*known.rbegin() != known.size())
         return "of stream " + stream.text() + " the case holds " + std::to_string(known.size()) + " of " +
                std::to_string(*known.rbegin()) +
-               " versions, so its state is not known; export the case from a source that still has them (the event "
-               "store of " +
-               part_.name() + " has)";
+               " versions, so its state is not known; read the saga with --nats-url while " + part_.name() +
+               " runs, which answers from its event store";
     return {};
   }
 

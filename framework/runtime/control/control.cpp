@@ -79,7 +79,8 @@ control::v1::HistoryPage read_states_guarded(const Part& part, Store& store, con
 }  // namespace
 
 Control::Control(const Part& part, Store& store, OutboxSource& source, Broker& broker, const LeaseKeeper& leases,
-                 const Vitals& vitals, const Clock& clock, const telemetry::Log& log, Instance instance)
+                 const Vitals& vitals, const Clock& clock, const telemetry::Log& log, Instance instance,
+                 Backfill& backfill)
     : part_(part),
       store_(store),
       broker_(broker),
@@ -89,6 +90,7 @@ Control::Control(const Part& part, Store& store, OutboxSource& source, Broker& b
       log_(log),
       instance_(std::move(instance)),
       started_at_(clock.now()),
+      backfill_(backfill),
       desk_({part.name(), part.fingerprint()}, store, clock, part.orchestrates(), instance_.backlog),
       database_(part.name(), store, source, part.outages(), clock) {
   serve(control_subject(part.name()), part.name(), Asked::participant);
@@ -131,6 +133,9 @@ void Control::answer(const Ask& ask, Answer& answer) {
       *answer.mutable_history() =
           read_states_guarded(part_, store_, leases_.owner(), clock_.now(), ask.history().states());
     });
+  if (ask.has_backfill())
+    return or_failure(answer,
+                      [&] { *answer.mutable_backfill() = backfill_.apply(ask.backfill(), {ask.who(), ask.why()}); });
   desk_.answer(ask, answer);
   if (answer.has_done() && !answer.done().dry_run()) log_act(ask);
 }

@@ -5,6 +5,7 @@
 #include "ports/store.hpp"
 #include "quadrille/control/v1/control.pb.h"
 #include "runtime/config/settings.hpp"
+#include "runtime/control/backfill.hpp"
 #include "runtime/control/database_probe.hpp"
 #include "runtime/control/desk.hpp"
 #include "runtime/control/vitals.hpp"
@@ -32,7 +33,7 @@ class Control {
   };
   /// Everything it is given outlives it.
   Control(const Part& part, Store& store, OutboxSource& source, Broker& broker, const LeaseKeeper& leases,
-          const Vitals& vitals, const Clock& clock, const telemetry::Log& log, Instance instance);
+          const Vitals& vitals, const Clock& clock, const telemetry::Log& log, Instance instance, Backfill& backfill);
 
   void follow(Layout layout) { layout_ = layout; }
 
@@ -56,6 +57,7 @@ class Control {
   const Instance instance_;
   std::atomic<Layout> layout_{instance_.layout};
   const TimePoint started_at_;
+  Backfill& backfill_;
   const Desk desk_;
   DatabaseProbe database_;
   std::vector<std::unique_ptr<Serving>> servings_;  ///< last: they use everything above

@@ -34,6 +34,7 @@ bool is_act(const Ask& ask) {
     case Ask::kNote:
     case Ask::kSettleCall:
     case Ask::kResendCalls:
+    case Ask::kBackfill:
       return true;
     default:
       return false;

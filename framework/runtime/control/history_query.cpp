@@ -11,13 +11,7 @@ using control::v1::HistoryPage;
 std::size_t size_on_page(const Event& event) { return wire_bytes(to_message(event)); }
 std::size_t size_on_page(const std::string& record) { return record.size(); }
 
-void add_to_page(const Event& event, HistoryPage& page) {
-  const auto message = to_message(event);
-  auto& added = *page.add_event();
-  added.set_subject(message.subject);
-  added.mutable_headers()->insert(message.headers.begin(), message.headers.end());
-  added.set_payload(message.payload);
-}
+void add_to_page(const Event& event, HistoryPage& page) { *page.add_event() = to_wire(event); }
 
 void add_to_page(const std::string& record, HistoryPage& page) {
   if (!page.add_step_record()->ParseFromString(record)) page.mutable_step_record()->RemoveLast();
@@ -40,6 +34,19 @@ HistoryPage history_page(const std::map<std::uint64_t, Row>& rows) {
 
 }  // namespace
 
+HistoryPage::WireEvent to_wire(const Event& event) {
+  const auto message = to_message(event);
+  HistoryPage::WireEvent wire;
+  wire.set_subject(message.subject);
+  wire.mutable_headers()->insert(message.headers.begin(), message.headers.end());
+  wire.set_payload(message.payload);
+  return wire;
+}
+
+Event from_wire(const HistoryPage::WireEvent& wire) {
+  return to_event({wire.subject(), {wire.headers().begin(), wire.headers().end()}, wire.payload()});
+}
+
 HistoryPage read_history(HistoryStore* history, const control::v1::HistoryQuery& query) {
   if (history == nullptr) throw Error(Disposition::park, "this store does not support history queries");
   if (query.has_events_of_saga()) return history_page(history->saga_events(query.events_of_saga(), query.after()));
@@ -49,8 +56,16 @@ HistoryPage read_history(HistoryStore* history, const control::v1::HistoryQuery&
     const auto& ids = query.step_records().saga_id();
     return history_page(history->records(std::vector<std::string>(ids.begin(), ids.end()), query.after()));
   }
-  if (!query.has_find()) throw Error(Disposition::park, "unknown kind of history query");
+  if (query.has_all_events()) return history_page(history->all_events(query.after()));
   HistoryPage page;
+  if (query.has_archived_keys()) {
+    for (const auto& [position, fingerprint] : history->archived_keys(query.after())) {
+      page.add_archived_key(fingerprint);
+      page.set_next(position);
+    }
+    return page;
+  }
+  if (!query.has_find()) throw Error(Disposition::park, "unknown kind of history query");
   for (const auto& [id, time] : history->find_sagas(query.find()))
     (*page.mutable_saga())[id] = time.time_since_epoch().count();
   return page;

@@ -63,6 +63,7 @@ class Loops {
   /// Goes on with more partitions or streams. Running steps are not affected.
   void follow(const Layout& layout);
 
+  [[nodiscard]] const RetryPolicy& retry() const { return settings_.retry; }
   [[nodiscard]] LeaseKeeper& leases() { return *leases_; }
   [[nodiscard]] Relay& relay() { return *relay_; }
   [[nodiscard]] Engine& engine() { return *engine_; }

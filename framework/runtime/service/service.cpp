@@ -37,7 +37,8 @@ Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource&
   if (has_commands || !edge.views().empty() || !edge.lists().empty()) health().note_that_it_takes_requests();
   control_.emplace(part, store, source, broker, loops_->leases(), *vitals_, clock, log,
                    Control::Instance{settings.instance, settings.relay, topology_.own_layout(),
-                                     &loops_->engine().environment().backlog});
+                                     &loops_->engine().environment().backlog},
+                   backfill_.emplace(loops_->engine(), loops_->retry()));
   open_servers();
 }
 

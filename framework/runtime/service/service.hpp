@@ -58,6 +58,7 @@ class Service {
   const Settings settings_;
   Topology topology_;
   MeteredBroker metered_;
+  std::optional<Backfill> backfill_;  ///< outlives the engine, which may have its jobs
   std::optional<Loops> loops_;
   std::optional<Registrar> registrar_;
   std::optional<EdgeService> edge_;

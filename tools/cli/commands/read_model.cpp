@@ -99,7 +99,7 @@ int follow_read_model(const NatsArguments& nats, const std::string& participant)
   const auto missing = missing_history(nats, broker->layout());
   if (missing)
     std::cerr << "quadrille: history is missing: " << *missing << ". If " << participant
-              << " started after they were removed, its tables lack those events; fill them from the old tables before "
+              << " started after they were removed, its tables lack those events; run this command with --fill before "
                  "you switch readers\n";
   if (health == all.end() || health->stuck == 0) return missing ? 1 : 0;
   std::cout << health->stuck << " of them are stuck: quadrille parked list --participant " << participant << "\n";

@@ -1,4 +1,5 @@
 #include "cli/commands/commands.hpp"
+#include "cli/commands/fill.hpp"
 #include "cli/commands/person.hpp"
 #include "cli/commands/project_defaults.hpp"
 #include "cli/commands/read_model.hpp"
@@ -30,6 +31,8 @@ struct RebuildOptions {
   std::uint32_t rate = 0;
   bool watch = false;
   std::string participant;
+  bool fill = false;
+  std::vector<std::filesystem::path> archives;
   NatsArguments nats;
   Person person;
 };
@@ -108,9 +111,10 @@ void add_rebuild(CLI::App& app, int& exit_code) {
       "  quadrille rebuild --from 1200000 --why \"the tracker was upgraded\"\n"
       "  quadrille rebuild --watch\n\n"
       "To rebuild a service's read model, run a second participant alongside the old one (change.md).\n"
-      "--participant shows its progress.\n\n"
-      "  quadrille rebuild --participant ratings_2\n\n"
-      "Exit code: 0 rebuilt, 1 --watch found no rebuild or the participant has a stuck message, 2 the\n"
+      "--participant shows its progress through the stream. --fill gives it the whole history instead.\n\n"
+      "  quadrille rebuild --participant ratings_2\n"
+      "  quadrille rebuild --participant ratings_2 --fill --archive archives --why \"new columns\"\n\n"
+      "Exit code: 0 rebuilt, 1 --watch found no rebuild or the participant lacks an event, 2 the\n"
       "request failed.");
   auto* tracker = command->add_option("--tracker", options->tracker, "URL of quadrille-tracker")
                       ->envname("QUADRILLE_TRACKER")
@@ -128,15 +132,27 @@ void add_rebuild(CLI::App& app, int& exit_code) {
       ->add_option("--participant", options->participant,
                    "Show this participant's progress until it has caught up; queries NATS instead of the tracker")
       ->excludes(watch);
+  auto* fill = command->add_flag("--fill", options->fill, "Give the read model all events of the event stores");
+  fill->needs("--participant");
+  command->add_option("--archive", options->archives, "Archive, or folder of archives, to fill it from as well")
+      ->check(CLI::ExistingPath)
+      ->needs(fill);
   add_rate(*command, options->rate);
-  command->get_option("--rate")->excludes("--watch", "--participant");
+  command->get_option("--rate")->excludes("--watch");
   options->nats.add_to(*command);
   command->add_option("--format", options->format, "text or json")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
   options->person.add_to(*command);
   command->callback([options, tracker, &exit_code] {
+    if (options->fill) {
+      options->person.check();
+      exit_code = fill_read_model({.nats = options->nats.settings(), .rate = options->rate}, options->participant,
+                                  options->archives, options->person);
+      return;
+    }
     if (!options->participant.empty()) {
+      if (options->rate > 0) throw CLI::ValidationError("--rate", "needs --fill, or excludes --participant");
       exit_code = follow_read_model(options->nats, options->participant);
       return;
     }

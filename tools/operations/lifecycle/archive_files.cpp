@@ -7,14 +7,8 @@ namespace quadrille::lifecycle {
 
 ArchiveFiles::ArchiveFiles(const Deployment& deployment) : deployment_(deployment) {
   namespace fs = std::filesystem;
-  for (const auto& name : deployment.options.archives) {
-    if (!fs::is_directory(name)) {
-      files_.try_emplace(fs::canonical(name), name);
-      continue;
-    }
-    for (const auto& entry : fs::recursive_directory_iterator(name))
-      if (entry.path().extension() == ".qarc") files_.try_emplace(fs::canonical(entry.path()), entry.path());
-  }
+  for (const auto& name : deployment.options.archives)
+    for (const auto& file : archive::files_at(name)) files_.try_emplace(fs::canonical(file), file);
 }
 
 void ArchiveFiles::read(const std::function<void(const Event&)>& take) const {

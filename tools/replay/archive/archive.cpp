@@ -11,6 +11,14 @@ std::uint64_t hash_at(std::string_view page, std::size_t entry) { return get_64(
 
 }  // namespace
 
+std::set<std::filesystem::path> files_at(const std::filesystem::path& path) {
+  if (!is_directory(path)) return {path};
+  std::set<std::filesystem::path> files;
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(path))
+    if (entry.path().extension() == ".qarc") files.insert(entry.path());
+  return files;
+}
+
 Archive::Archive(const std::filesystem::path& file) : name_(file.string()), file_(file) {
   table_ = read_frame_table(file_.bytes(), name_);
   if (table_.frames.empty()) fail(0, "is not an archive: it has no frame");

@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +23,9 @@ struct Window {
   [[nodiscard]] bool has(TimePoint time) const { return (!from || time >= *from) && (!to || time < *to); }
   [[nodiscard]] bool is_open() const { return !from && !to; }
 };
+
+/// The file itself, or all `.qarc` files below a folder, in the order of their names.
+[[nodiscard]] std::set<std::filesystem::path> files_at(const std::filesystem::path& path);
 
 /// An archive opened for reading. What it hands over is checked; what is damaged throws BadArchive, with the place of
 /// the frame. Immutable; thread-safe. Its methods read from the file.

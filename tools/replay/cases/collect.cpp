@@ -6,9 +6,9 @@
 #include "replay/cases/frame_cache.hpp"
 
 #include <algorithm>
-#include <iostream>
 #include <map>
 #include <optional>
+#include <set>
 #include <unordered_set>
 #include <vector>
 
@@ -38,7 +38,10 @@ Case to_case(const std::string& saga_id, std::vector<Event> events) {
 /// Whether the events hold every version of their streams, up to the newest among them.
 bool is_whole(const std::vector<Event>& events, const std::map<StreamName, std::uint64_t>& streams) {
   return std::ranges::all_of(streams, [&](const auto& stream) {
-    return std::ranges::count(events, stream.first, &Event::stream) == static_cast<std::ptrdiff_t>(stream.second);
+    std::set<std::uint64_t> versions;
+    for (const auto& event : events)
+      if (event.stream == stream.first) versions.insert(event.version);
+    return versions.size() == stream.second;
   });
 }
 
@@ -70,24 +73,32 @@ Case collect(const traffic::Source& source, const std::string& saga_id) {
 std::uint64_t collect_all(traffic::Source source, const archive::Window& began,
                  const std::function<void(const Case&, std::uint64_t sagas)>& take) {
   const embedded::TemporaryFolder folder;
+  source.any_order = true;  // a case has its own
+  const bool has_stores = !source.nats.url.empty();
   SagaFinder finder(source);
   std::uint64_t unread = 0;
   if (source.archive.empty()) {
     const auto file = folder.path() / "sagas.qarc";
-    source.any_order = true;  // a case has its own
     archive::Writer writer(file, {});
-    unread = traffic::read(source, [&](const Event& event) { writer.add(event); });
-    if (unread > 0)
-      std::cerr << "warning: skipped " << unread << " unreadable messages; `quadrille conform` gives the reason\n";
+    unread = finder.read(began, [&](const Event& event) { writer.add(event); });
     writer.finish();
     source = {};
     source.archive = file.string();
   }
   const archive::Archive archive(source.archive);
   FrameCache frames(archive);
+  std::map<StreamName, std::vector<Event>> stored;  // for one batch, whose sagas often share an aggregate
+  const auto whole_stream = [&](const StreamName& name) {
+    auto events = frames.stream(name);
+    if (!has_stores || is_whole(events, reach(events))) return events;
+    if (!stored.contains(name)) stored[name] = finder.stored_stream(name);
+    std::ranges::copy(stored[name], std::back_inserter(events));
+    return events;
+  };
   constexpr std::size_t sagas_per_query = 100;
   std::vector<Case> batch;
   const auto flush = [&] {
+    stored.clear();
     finder.add_step_records(batch);
     for (const auto& one : std::exchange(batch, {})) take(one, archive.directory().sagas());
   };
@@ -99,8 +110,12 @@ std::uint64_t collect_all(traffic::Source source, const archive::Window& began,
       if (frames.first_of(event.saga_id) != number) continue;
       auto events = frames.saga(event.saga_id);
       if (events.front().id != event.id) continue;  // it began outside of the window
-      batch.push_back(with_history(event.saga_id, std::move(events),
-                                   [&](const StreamName& stream) { return frames.stream(stream); }));
+      if (has_stores && !event.causation_id.empty()) {  // its beginning has left the stream
+        const auto whole = finder.stored_saga(event.saga_id);
+        if (!whole.empty() && !began.has(whole.front().recorded_at)) continue;
+        std::ranges::copy(whole, std::back_inserter(events));
+      }
+      batch.push_back(with_history(event.saga_id, std::move(events), whole_stream));
       if (batch.size() == sagas_per_query) flush();
     }
   }

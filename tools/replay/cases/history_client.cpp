@@ -7,6 +7,8 @@
 #include "support/deployment/durables.hpp"
 #include "support/deployment/registry.hpp"
 
+#include <algorithm>
+#include <deque>
 #include <future>
 
 namespace quadrille::cases {
@@ -94,6 +96,38 @@ HistoryPage HistoryClient::ask(const std::string& participant, const HistoryQuer
   const auto index = indexes_.find(participant);
   if (index == indexes_.end()) throw Error(Disposition::retry, participant + " did not answer");
   return index->second(question);
+}
+
+std::map<std::string, std::string> HistoryClient::read_stores(const std::set<std::string>& participants,
+                                                              const std::function<bool(const Event&)>& take) const {
+  struct Cursor {
+    std::deque<Event> events;
+    std::uint64_t next = 0;
+  };
+  std::map<std::string, Cursor> cursors;
+  std::map<std::string, std::string> errors;
+  const auto read_page = [&](const std::string& participant, Cursor& cursor) {
+    HistoryQuery question;
+    question.set_all_events(true);
+    question.set_after(std::exchange(cursor.next, 0));
+    try {
+      const auto page = ask(participant, question);
+      for (const auto& wire : page.event()) cursor.events.push_back(runtime::from_wire(wire));
+      cursor.next = page.next();
+    } catch (const Error& error) {
+      errors[participant] = error.what();
+    }
+  };
+  for (const auto& participant : participants) read_page(participant, cursors[participant]);
+  for (;;) {
+    std::erase_if(cursors, [](const auto& entry) { return entry.second.events.empty(); });
+    if (cursors.empty()) return errors;
+    auto& [participant, cursor] =
+        *std::ranges::min_element(cursors, {}, [](const auto& entry) { return entry.second.events[0].recorded_at; });
+    if (!take(cursor.events.front())) return errors;
+    cursor.events.pop_front();
+    if (cursor.events.empty() && cursor.next != 0) read_page(participant, cursor);
+  }
 }
 
 std::set<std::string> HistoryClient::unavailable() const {

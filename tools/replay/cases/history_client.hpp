@@ -24,6 +24,11 @@ class HistoryClient {
   [[nodiscard]] control::v1::HistoryPage ask(const std::string& participant,
                                              const control::v1::HistoryQuery& question) const;
 
+  /// Passes the stored events of these participants to `take`, oldest first, until that returns false. Returns the
+  /// participants that could not be read to the end, each with its error.
+  std::map<std::string, std::string> read_stores(const std::set<std::string>& participants,
+                                                 const std::function<bool(const Event&)>& take) const;
+  [[nodiscard]] const std::set<std::string>& emitters() const { return emitters_; }
   /// Whether every known emitter of events has answered every query so far.
   [[nodiscard]] bool is_complete() const;
   /// The emitters that have not.

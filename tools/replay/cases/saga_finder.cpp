@@ -1,10 +1,12 @@
 #include "replay/cases/saga_finder.hpp"
 
-#include "core/envelope.hpp"
 #include "core/utf8.hpp"
 #include "quadrille/error.hpp"
 #include "replay/cases/stream_windows.hpp"
 #include "replay/states.hpp"
+#include "runtime/control/history_query.hpp"
+#include "support/terminal/table.hpp"
+#include "support/throttle/throttle.hpp"
 
 #include <algorithm>
 #include <iostream>
@@ -14,8 +16,7 @@ namespace {
 
 std::vector<Event> events_on(const control::v1::HistoryPage& page) {
   std::vector<Event> events;
-  for (const auto& wire : page.event())
-    events.push_back(to_event({wire.subject(), {wire.headers().begin(), wire.headers().end()}, wire.payload()}));
+  for (const auto& wire : page.event()) events.push_back(runtime::from_wire(wire));
   std::ranges::stable_sort(events, {}, &Event::recorded_at);
   return events;
 }
@@ -97,11 +98,45 @@ std::vector<Event> SagaFinder::saga(const std::string& saga_id) {
 
 std::vector<Event> SagaFinder::stream(const StreamName& name) {
   if (!source_.archive.empty()) return archive::Archive(source_.archive).stream(name);
-  control::v1::HistoryQuery query;
-  query.set_events_of_stream(name.text());
-  auto stored = events_on(history_.query(query));
+  auto stored = stored_stream(name);
   if (!stored.empty() && source_.first_sequence <= 1) return stored;
   return scan([&](const Event& event) { return event.stream == name; });
+}
+
+std::vector<Event> SagaFinder::stored_saga(const std::string& saga_id) {
+  control::v1::HistoryQuery query;
+  query.set_events_of_saga(saga_id);
+  return events_on(history_.query(query));
+}
+
+std::vector<Event> SagaFinder::stored_stream(const StreamName& name) {
+  control::v1::HistoryQuery query;
+  query.set_events_of_stream(name.text());
+  return events_on(history_.query(query));
+}
+
+std::uint64_t SagaFinder::read(const archive::Window& wanted, const std::function<void(const Event&)>& take) const {
+  std::map<std::string, std::string> errors;
+  bool needs_stores = !wanted.is_open() && source_.first_sequence <= 1 && traffic::has_lost_events(source_);
+  const auto read_stores_until = [&](TimePoint end) {
+    if (!std::exchange(needs_stores, false) || wanted.from > end) return;
+    Throttle throttle(source_.rate);
+    errors = history_.read_stores(history_.emitters(), [&](const Event& event) {
+      throttle.pace(1);
+      if (event.recorded_at >= wanted.from) take(event);
+      return event.recorded_at <= end;
+    });
+  };
+  const auto unread = traffic::read(source_, [&](const Event& event) {
+    read_stores_until(std::max(event.recorded_at, event.published_at));
+    take(event);
+  });
+  read_stores_until(TimePoint::max());  // the stream is empty
+  if (unread > 0)
+    std::cerr << "warning: skipped " << unread << " unreadable messages; `quadrille conform` gives the reason\n";
+  for (const auto& [participant, error] : errors)
+    std::cerr << "warning: older events of " << participant << " are missing: " << terminal::printable(error) << "\n";
+  return unread;
 }
 
 void SagaFinder::add_step_records(std::span<casefile::v1::Case> all) {

@@ -22,6 +22,12 @@ class SagaFinder {
   [[nodiscard]] std::vector<Event> saga(const std::string& saga_id);
   [[nodiscard]] std::vector<Event> stream(const StreamName& name);
 
+  /// Like saga() and stream(), but only from the event stores, so they never scan.
+  [[nodiscard]] std::vector<Event> stored_saga(const std::string& saga_id);
+  [[nodiscard]] std::vector<Event> stored_stream(const StreamName& name);
+  /// Passes the events of the source. If `wanted` begins before the stream, those of the event stores precede them.
+  /// Returns the number of unreadable messages. Warns of those, and of stores that do not answer.
+  std::uint64_t read(const archive::Window& wanted, const std::function<void(const Event&)>& take) const;
   void add_step_records(std::span<casefile::v1::Case> all);
   /// Asks the running participants for the state around each step. Other sources have none.
   void add_states(casefile::v1::Case& one, const contract::Model& model) const;

@@ -89,6 +89,11 @@ std::uint64_t expected(const Source& source) {
   return state && state->last >= first ? state->last - first + 1 : 0;
 }
 
+bool has_lost_events(const Source& source) {
+  const auto state = source.nats.url.empty() ? std::nullopt : follow(source).look();
+  return state && state->first > 1;
+}
+
 std::uint64_t read(const Source& source, const std::function<void(const Event&)>& take, std::string* why) {
   Throttle throttle(source.rate);
   const auto in_window = [&](const Event& event) {

@@ -32,6 +32,9 @@ struct Source {
 /// not known without reading it.
 [[nodiscard]] std::uint64_t expected(const Source& source);
 
+/// Whether the source is a stream that no longer has its first messages.
+[[nodiscard]] bool has_lost_events(const Source& source);
+
 /// Hands over every event of the source in its order. How many messages of a stream were no events, and were left out.
 /// Throws quadrille::Error or std::runtime_error when the source cannot be read. `why` receives the first one's fault.
 std::uint64_t read(const Source& source, const std::function<void(const Event&)>& take, std::string* why = nullptr);
