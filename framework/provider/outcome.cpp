@@ -15,6 +15,8 @@ namespace {
 
 constexpr std::chrono::seconds min_pause{1};
 constexpr std::chrono::seconds usual_pause{5};  ///< after a 429 without Retry-After
+/// A header with one of these in its name may hold a credential that the client does not know.
+constexpr std::array credential_words{"auth", "cookie", "key", "secret", "session", "token"};
 
 /// Providers use other statuses, such as 400, 409 and 422, also for a key whose first request is still running.
 bool is_final_decline(int status) { return status == 402 || status == 404 || status == 410; }
@@ -72,6 +74,31 @@ ProviderVerdict Outcome::ask_judge() const {
                               .json = parse_body(exchange_.body).value_or(nlohmann::json())});
   // A read that reports a declined payment has succeeded.
   return verdict == ProviderVerdict::declined && expected_.is_read() ? ProviderVerdict::by_status : verdict;
+}
+
+std::string Outcome::meaning() const try {
+  const auto text = answer();
+  for (const auto word : {detail::declined_word, detail::missing_word})
+    if (after_word(word, detail::without_headers(text))) return std::string(word);
+  return std::string(success_word);
+} catch (const Unknown&) {
+  return std::string(unknown_word);
+} catch (const Error&) {
+  return "not applied";
+}
+
+std::optional<detail::CallResponse> Outcome::response() const {
+  if (exchange_.status < 200 || !exchange_.failure.empty()) return std::nullopt;
+  detail::CallResponse response{exchange_.status, body(), {}, expected_.is_resend, meaning()};
+  const auto& options = expected_.options;
+  for (const auto& header : exchange_.headers) {
+    const auto is_named = [&](const std::string& name) { return lower_case(name) == header.first; };
+    const auto contains = [&](const char* word) { return header.first.find(word) != std::string::npos; };
+    if (is_named(options.retry_header) || std::ranges::any_of(options.response_headers, is_named) ||
+        (options.judge && std::ranges::none_of(credential_words, contains)))
+      response.headers.push_back(to_text(header.first + ": " + masked(header.second, expected_.secrets)));
+  }
+  return response;
 }
 
 std::string Outcome::retry_advice() const {

@@ -29,6 +29,7 @@ struct Expectation {
 
 /// Marks a success whose text could be taken for another kind of answer.
 inline constexpr std::string_view success_word = "success";
+inline constexpr std::string_view unknown_word = "unknown";
 
 /// One exchange, judged. It refers to the expectation.
 class Outcome {
@@ -42,6 +43,10 @@ class Outcome {
   [[nodiscard]] bool suggests_outage() const;
   /// Why a resend would end the same way, as a clause. Empty if one may help.
   [[nodiscard]] std::string why_final() const;
+  /// The kind of answer() or of its exception, in words. Stored in step records: never rename one.
+  [[nodiscard]] std::string meaning() const;
+  /// For the step record, without secrets. Empty unless a complete response has arrived.
+  [[nodiscard]] std::optional<detail::CallResponse> response() const;
   [[nodiscard]] int status() const { return exchange_.status; }
   /// Without the secrets.
   [[nodiscard]] const std::string& body() const { return exchange_.body; }

@@ -30,11 +30,12 @@ std::optional<std::string_view> decline_in(std::string_view recorded) {
 
 struct Provider::Impl {
   using Request = provider::Request;
-  /// What is known about a sending that has failed.
+  /// What is known about the last sending.
   struct Trouble {
     std::string body;
     std::string why_final;
     int status = 0;
+    std::optional<detail::CallResponse> response;
   };
 
   Impl(const Provider& its_owner, std::string its_name, ProviderOptions its_options)
@@ -44,7 +45,8 @@ struct Provider::Impl {
     constexpr std::size_t max_shown_bytes = 4096;
     trouble = {.body = outcome.body().substr(0, max_shown_bytes),
                .why_final = outcome.why_final(),
-               .status = outcome.status()};
+               .status = outcome.status(),
+               .response = outcome.response()};
     return outcome.answer();
   }
 
@@ -87,6 +89,20 @@ struct Provider::Impl {
                 ReasonClass::configuration);
   }
 
+  [[nodiscard]] std::string judge_again(detail::CallResponse& response, provider::Expectation& expected,
+                                        Trouble& trouble) const {
+    provider::Exchange exchange{.may_have_arrived = true, .status = response.status, .body = response.body};
+    for (const auto& header : response.headers)
+      if (const auto colon = header.find(": "); colon != std::string::npos)
+        exchange.headers[lower_case(header.substr(0, colon))] = header.substr(colon + 2);
+    expected.is_resend = response.is_resend;
+    const provider::Outcome outcome(std::move(exchange), expected);
+    response.meaning = outcome.meaning();
+    trouble.status = response.status;
+    return options.at_most_once && response.meaning == provider::unknown_word ? std::string(detail::lost_word)
+                                                                              : outcome.answer();
+  }
+
   void require_safe_resend(const runtime::StepRunner* runner, const Request& request) const {
     if (!options.key_header.empty() || !options.key_member.empty() || options.at_most_once || request.method == "PUT" ||
         request.method == "DELETE" || runner == nullptr || runner->context().step.resend_within)
@@ -122,28 +138,33 @@ struct Provider::Impl {
                              .is_read = is_read,
                              .terms = terms(),
                              .answer_type = detail::answer_type<std::string>()};
+    provider::Expectation expected{.provider = name,
+                                   .options = options,
+                                   .request = request,
+                                   .declines = details.declines.value_or(is_read ? std::set<int>() : options.declines)};
+    const auto accepted = [&](std::string answered) {
+      // A fake's decline may have no status.
+      const bool is_awaited = details.declines && (trouble.status == 0 || details.declines->contains(trouble.status));
+      // As an error the call is void, so an operator's retry sends it again. An answer would be final.
+      if (const auto decline = decline_in(answered); decline && !is_awaited && !can_refuse(step))
+        throw Error(Disposition::park, request.name + " was declined" + provider::code_in(*decline, expected.secrets) +
+                                           ", and this step cannot refuse; repair the cause at the provider and retry");
+      return answered;
+    };
     call.function = [&](const std::string& key) {
       try {
-        provider::Expectation expected{
-            .provider = name,
-            .options = options,
-            .request = request,
-            .declines = details.declines.value_or(is_read ? std::set<int>() : options.declines),
-            .is_resend = !is_read && runner != nullptr && runner->calls().is_resend()};
-        auto answered = answer(step, expected, is_read ? "" : key, trouble);
-        // A fake's decline may have no status.
-        const bool is_awaited = details.declines && (trouble.status == 0 || details.declines->contains(trouble.status));
-        // As an error the call is void, so an operator's retry sends it again. An answer would be final.
-        if (const auto decline = decline_in(answered); decline && !is_awaited && !can_refuse(step))
-          throw Error(Disposition::park,
-                      request.name + " was declined" + provider::code_in(*decline, expected.secrets) +
-                          ", and this step cannot refuse; repair the cause at the provider and retry");
+        expected.is_resend = !is_read && runner != nullptr && runner->calls().is_resend();
+        auto answered = accepted(answer(step, expected, is_read ? "" : key, trouble));
+        call.response = std::move(trouble.response);
         return answered;
       } catch (const Error&) {
         call.answer = trouble.body;
+        call.response = std::move(trouble.response);
         throw;
       }
     };
+    call.has_judge = options.judge != nullptr;
+    call.interpret = [&](detail::CallResponse& response) { return accepted(judge_again(response, expected, trouble)); };
     try {
       runtime_of(step).run_call(call);
     } catch (const Error& error) {

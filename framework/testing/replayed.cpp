@@ -18,6 +18,9 @@ class StepAnswers::AnsweredStep final : public runtime::EffectStep {
   [[nodiscard]] std::chrono::system_clock::time_point now() const override {
     return answers_.now_.value_or(EffectStep::now());
   }
+  [[nodiscard]] std::chrono::system_clock::time_point trigger_time() const override {
+    return answers_.trigger_time_.value_or(now());
+  }
   [[nodiscard]] const google::protobuf::Message* recorded_outcome() const override { return answers_.outcome_.get(); }
 
   [[nodiscard]] bool undoes_calls() override { return !answers_.calls_.empty() || EffectStep::undoes_calls(); }
@@ -28,7 +31,10 @@ class StepAnswers::AnsweredStep final : public runtime::EffectStep {
       throw std::runtime_error(
           "the step asked for idempotency_key() to call another system; use step.call(request, function), which a "
           "test can answer");
-    if (const auto given = take(call.effect == "calls" ? std::optional("calls of " + request) : std::nullopt))
+    auto given = take(call.effect == "calls" ? std::optional("calls of " + request) : std::nullopt);
+    if (given && given->response && call.interpret)
+      call.answer = call.interpret(*given->response);
+    else if (given)
       std::tie(call.answer, call.rows) = std::tie(given->answer, given->rows);
     else if (call.effect == "calls")
       EffectStep::run_call(call);
@@ -119,6 +125,11 @@ StepAnswers& StepAnswers::in_saga(std::string saga_id, std::int64_t time_us) {
   return *this;
 }
 
+StepAnswers& StepAnswers::triggered_at(std::int64_t time_us) {
+  trigger_time_.emplace(std::chrono::microseconds(time_us));
+  return *this;
+}
+
 StepAnswers& StepAnswers::in_trace(std::string context) {
   trace_ = std::move(context);
   return *this;
@@ -141,6 +152,12 @@ StepAnswers& StepAnswers::sql_throws(std::string statement, const std::exception
 
 StepAnswers& StepAnswers::outside(std::string answer) {
   calls_.push_back({std::nullopt, {}, std::move(answer), {}});
+  return *this;
+}
+
+StepAnswers& StepAnswers::responds(int status, std::string body, std::vector<std::string> headers, bool is_resend) {
+  outside(body);
+  calls_.back().response = detail::CallResponse{status, std::move(body), std::move(headers), is_resend};
   return *this;
 }
 

@@ -129,7 +129,7 @@ struct ProviderOptions {
   std::map<std::string, std::string> headers{};  ///< sent with every request, such as an API version
   std::set<int> declines{402};                   ///< the statuses of a decline
   bool requires_json = true;                     ///< false: any body of a 2xx response is an answer
-  /// Judges each response before it is recorded. It runs on several threads at once, and not in a replay.
+  /// Judges each response before it is recorded. It runs on several threads at once, and again in a rerun.
   std::function<ProviderVerdict(const ProviderResponse&)> judge{};
   std::optional<ProviderOAuth> oauth{};
   std::string key_member{};    ///< puts the idempotency key into the body too, with dots for nesting

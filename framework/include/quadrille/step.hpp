@@ -44,6 +44,9 @@ class Step : public detail::compat::OlderStep {
   /// One time for the whole step, from the database's clock. Use it instead of your own clock, so that a replay decides
   /// the same. It stays the same in later attempts while a call() stands.
   [[nodiscard]] virtual std::chrono::system_clock::time_point now() const = 0;
+  /// When the event that starts this run was recorded, also if a read model gets it years later. In a join, that is the
+  /// event which arrived last. For a command or a timer it is now().
+  [[nodiscard]] virtual std::chrono::system_clock::time_point trigger_time() const { return now(); }
   struct Round {
     std::uint32_t number = 1;
     bool last = false;  ///< the step has a `bound`, and `number` has reached its `max`

@@ -39,7 +39,8 @@ std::string run_text(const v1::Run& run) {
   std::string verdict = label_of(shown_verdict(run));
   verdict.resize(std::max<std::size_t>(verdict.size(), 12), ' ');
   std::string text = "  " + verdict + "  " + to_rfc3339(to_time(run.at())).substr(11, 15) + "  ";
-  if (run.verdict() == v1::NOT_RUN) return text + said_text(run.recorded()) + ": " + run.note() + "\n";
+  if (run.verdict() == v1::NOT_RUN)
+    return text + (run.step().empty() ? said_text(run.recorded()) : run.step()) + ": " + run.note() + "\n";
   text += run.step() + " on " + cause_text(run);
   const auto now = run.stopped() || run.error().empty() ? current_result(run) : "error: " + run.error();
   const auto before = run.recorded_error().empty() ? recorded_result(run) : "error: " + run.recorded_error();

@@ -17,6 +17,7 @@ namespace {
 
 using casefile::v1::Report;
 using casefile::v1::Run;
+using Keep = Bench::Keep;
 
 casefile::v1::Verdict judge(const Did& did, const Run& run) {
   const bool differs = !run.difference().empty();
@@ -56,6 +57,15 @@ class AsRecorded {
       take(std::move(item));
     }
     for (auto& run : undecided_) give_up(run, plan_.ended);
+    for (const auto& [record, why] : plan_.not_repeated) {
+      auto& line = lines_.emplace_back();
+      line.set_verdict(casefile::v1::NOT_RUN);
+      line.set_step(record->step());
+      *line.mutable_at() = to_timestamp(TimePoint(std::chrono::microseconds(record->time_us())));
+      line.set_recorded_error(record->error());
+      line.set_note(why);
+      line.add_unchecked("a run without events, because " + why);
+    }
     for (auto& line : lines_) *report_.add_run() = std::move(line);
     bench_.describe(report_);
     return std::move(report_);
@@ -93,7 +103,9 @@ class AsRecorded {
     auto& run = *item.run;
     if (carried_.is_dropped(run.cause.id)) return drop(item, "its trigger no longer happens");
     decide_what_was_before(run);
+    const auto unchecked = repeat_failed_attempts(run, item);
     const auto line = begin_line(run, item.recorded);
+    for (const auto& text : unchecked) line->add_unchecked(text);
     if (!run.missing.empty()) {
       line->set_verdict(casefile::v1::NOT_RECORDED);
       line->set_stopped(true);
@@ -105,7 +117,8 @@ class AsRecorded {
     const auto at = !item.recorded.empty()  ? run.at
                     : run.record != nullptr ? TimePoint(std::chrono::microseconds(run.record->time_us()))
                                             : now_;
-    const auto did = attempt(run, item.recorded, at, keeps_events_ && item.recorded.empty());
+    const auto did =
+        attempt(run, item.recorded, at, keeps_events_ && item.recorded.empty() ? Keep::if_silent : Keep::always);
     if (run.is_new && did.later && waited_.insert(run.cause.id + line->step()).second) {
       lines_.erase(line);  // it may wait for another event
       return queue_.push_back(std::move(item));
@@ -127,11 +140,37 @@ class AsRecorded {
     queue_.push_front(std::move(item));
   }
 
-  Did attempt(const PlannedRun& run, const std::vector<Event>& recorded, TimePoint at, bool only_if_silent) {
+  /// An attempt whose response is now judged differently takes the place of the last one. Any other may have failed
+  /// for a cause outside of its record, such as its commit, so another result is only returned as not checked.
+  std::set<std::string> repeat_failed_attempts(PlannedRun& run, const Item& item) {
+    std::set<std::string> unchecked;
+    for (auto earlier = run; const auto* record : run.failed_attempts) {
+      if (!run.missing.empty() || run.record == nullptr || !is_step_failure(record->error())) continue;
+      earlier.record = record;
+      const auto changed = tables_.changed_tables();
+      const auto did = attempt(earlier, {}, item.at, Keep::never);
+      tables_.changed_tables() = changed;
+      if (!did.watch.judged_differently.empty() && !keeps_events_) {
+        const auto& all = header_.step_record();
+        run.record = record;
+        run.record_index =
+            static_cast<int>(std::find(all.pointer_begin(), all.pointer_end(), record) - all.pointer_begin());
+        run.recorded_error = record->error();
+        break;
+      }
+      if (did.error.empty() && run.recorded_error.empty() &&
+          !std::ranges::equal(did.said, today(part_, item.recorded), {}, &Event::type, &Event::type))
+        unchecked.insert("a failed attempt, which now returns other events than the last attempt has recorded");
+    }
+    return unchecked;
+  }
+
+  Did attempt(const PlannedRun& run, const std::vector<Event>& recorded, TimePoint at, Keep keep) {
     auto watch = watch_for(part_, plan_, run, recorded);
+    if (keep == Keep::never) watch.run.clear();  // a debugger stops at the attempt that is reported
     watch.has_diverged = has_diverged_;
     watch.makes_up_answers = header_.for_test() && !keeps_events_;
-    return bench_.run(run, std::move(watch), at, only_if_silent);
+    return bench_.run(run, std::move(watch), at, keep);
   }
 
   void append(std::vector<Event> events, TimePoint at) {
@@ -167,7 +206,7 @@ class AsRecorded {
   }
 
   void take_silent(PlannedRun run, Line line) {
-    auto did = attempt(run, {}, now_, true);
+    auto did = attempt(run, {}, now_, Keep::if_silent);
     *line->mutable_at() = to_timestamp(now_);
     if (run.pending) {
       end_line(line, {}, did);
@@ -181,7 +220,7 @@ class AsRecorded {
   /// The record does not say when a step ran that recorded nothing. It may have been later than at once: after this.
   void look_again(const Event& newest) {
     std::erase_if(undecided_, [&](const Undecided& undecided) {
-      const auto did = attempt(undecided.run, {}, now_, true);
+      const auto did = attempt(undecided.run, {}, now_, Keep::if_silent);
       if (!did.error.empty() || !did.said.empty()) return false;
       end_line(undecided.line, {}, did);
       *undecided.line->mutable_at() = to_timestamp(now_);

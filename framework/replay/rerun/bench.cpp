@@ -17,6 +17,20 @@ bool is_failure(const runtime::Part& part, const Event& recorded) {
                              [&](const Event& event) { return part.event_type(event.type).failure; });
 }
 
+/// Lets the step's state pass through snapshot() and restore() at the version at which the recorded one did.
+void store_snapshot(const runtime::Part& part, const control::v1::StepRecord& record, Transaction& transaction) {
+  if (record.snapshot_version() == 0 || part.snapshot_shape().empty()) return;
+  const auto aggregate = part.participant().new_aggregate();
+  const auto stream = part.stream_of(record.key());
+  std::uint64_t version = 0;
+  transaction.events().for_each(stream, [&](const Event& event) {
+    if (event.version > record.snapshot_version()) return;
+    for (const auto& message : part.read(event.type, event.payload)) aggregate->apply(*message);
+    version = event.version;
+  });
+  transaction.events().keep(stream, {version, aggregate->snapshot()}, part.snapshot_shape());
+}
+
 }  // namespace
 
 Watch watch_for(const runtime::Part& part, const Plan& plan, const PlannedRun& planned,
@@ -34,6 +48,9 @@ Watch watch_for(const runtime::Part& part, const Plan& plan, const PlannedRun& p
       if (item.run && item.run->record != nullptr && item.run->step->index == planned.step->index)
         for (const auto& effect : item.run->record->effect())
           if (effect.function() == "outside") watch.other_calls.push_back(&effect);
+  for (const auto* attempt : planned.failed_attempts)
+    for (const auto& effect : attempt->effect())
+      if (effect.has_response() && effect.exception() == control::v1::Effect::NONE) watch.responses.push_back(&effect);
   watch.had_event_to_undo = std::ranges::any_of(plan.items, [&](const Item& item) {
     return item.run && item.run->step->declared->compensated_by == planned.step->declared->name &&
            !item.recorded.empty();
@@ -51,6 +68,9 @@ void describe_effects(const Watch& watch, casefile::v1::Run& line) {
   line.mutable_effect()->Assign(watch.performed.begin(), watch.performed.end());
   if (watch.compares_effects)
     for (auto& text : watch.effects.differences(!watch.unanswerable)) line.add_difference(std::move(text));
+  line.set_only_judged_differently(line.difference().empty() && !watch.judged_differently.empty());
+  for (const auto& text : watch.judged_differently) line.add_difference(text);
+  if (watch.trigger_time) line.set_trigger_time_us(watch.trigger_time->time_since_epoch().count());
 }
 
 Bench::Bench(const runtime::Part& part, WatchedParticipant& participant, Store* store)
@@ -59,7 +79,7 @@ Bench::Bench(const runtime::Part& part, WatchedParticipant& participant, Store* 
   participant.tables().restart();
 }
 
-Did Bench::run(const PlannedRun& planned, Watch watch, TimePoint at, bool only_if_silent) {
+Did Bench::run(const PlannedRun& planned, Watch watch, TimePoint at, Keep keep) {
   Did did;
   did.watch = std::move(watch);
   const auto step_time =
@@ -68,6 +88,7 @@ Did Bench::run(const PlannedRun& planned, Watch watch, TimePoint at, bool only_i
   clock_.set(at);
   auto transaction = store_->begin();
   try {
+    if (planned.record != nullptr) store_snapshot(part_, *planned.record, *transaction);
     runtime::UnitOfWork unit(part_, *transaction, {}, step_time);
     unit.run(*planned.step, *planned.trigger, planned.cause);
     for (const auto& [key, events] : unit.said()) did.said.insert(did.said.end(), events.begin(), events.end());
@@ -82,7 +103,7 @@ Did Bench::run(const PlannedRun& planned, Watch watch, TimePoint at, bool only_i
     did.error = error.what();
     did.later = true;
   }
-  const bool keeps = did.error.empty() && (!only_if_silent || did.said.empty());
+  const bool keeps = did.error.empty() && (keep == Keep::always || (keep == Keep::if_silent && did.said.empty()));
   participant_.end_run(keeps);
   if (keeps) transaction->commit();
   return did;

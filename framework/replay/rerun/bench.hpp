@@ -44,8 +44,10 @@ class Bench {
   /// Starts a saga. Without a store, which must outlive it, the bench has its own.
   Bench(const runtime::Part& part, WatchedParticipant& participant, Store* store = nullptr);
 
-  /// Keeps the run's effects, unless it fails or `only_if_silent` and it returns events. The caller appends those.
-  Did run(const PlannedRun& planned, Watch watch, TimePoint at, bool only_if_silent);
+  /// When the effects of a run that does not fail are kept. A silent run returns no event.
+  enum class Keep : std::uint8_t { always, if_silent, never };
+  /// The caller appends the run's events.
+  Did run(const PlannedRun& planned, Watch watch, TimePoint at, Keep keep);
   void append(const std::vector<Event>& events, TimePoint at);
   /// Whether the first of the events is the next version of its stream.
   [[nodiscard]] bool continues(const std::vector<Event>& events);

@@ -31,7 +31,7 @@ void OwnTables::calibrate(const Plan& plan) {
   // The statements come from a file, and a superuser's can run programs on the server.
   const bool is_superuser = transaction().sql("SELECT current_setting('is_superuser')", {}).at(0).at(0) != "off";
   for (const auto& item : plan.items) {
-    if (!item.run || item.run->record == nullptr) continue;
+    if (!item.run || item.run->record == nullptr || item.run->may_be_repeated_notice()) continue;
     for (const auto& effect : item.run->record->effect())
       if (effect.function() == "sql" && !effect.argument().empty() &&
           (is_superuser || !can_run() || contradicts(effect)))

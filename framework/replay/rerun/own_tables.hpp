@@ -36,6 +36,7 @@ class OwnTables {
   /// The effect happens in only one of recording and rerun.
   void note_changed(const control::v1::Effect& effect);
   void note_changed(const control::v1::StepRecord& record);
+  [[nodiscard]] auto& changed_tables() { return changed_; }
   [[nodiscard]] bool has_changes() const { return !changed_.empty(); }
   [[nodiscard]] bool names_changed_table(std::string_view statement) const;
 

@@ -29,6 +29,12 @@ struct PlannedRun {
   bool is_new = false;                              ///< its trigger exists only in the rerun
   /// The index of the last attempt's record, if `record` is of a failed attempt and another step has won since.
   std::optional<int> skipped_attempt;
+  std::vector<const control::v1::StepRecord*> failed_attempts;  ///< before `record`, oldest first
+
+  /// A notice without an event is usually a repeated one, whose record lists writes that were discarded.
+  [[nodiscard]] bool may_be_repeated_notice() const {
+    return record != nullptr && record->event_id().empty() && !step->declared->finishes.empty();
+  }
 };
 
 /// One transaction of the participant: a run with what it recorded, or events whose run the record does not explain.
@@ -45,6 +51,8 @@ struct Plan {
   TimePoint end{};  ///< of the record
   bool ended = false;
   std::string could_not;  ///< why it cannot be run; empty when it can
+  /// The recorded runs that cannot be repeated, each with the reason.
+  std::vector<std::pair<const control::v1::StepRecord*, std::string>> not_repeated;
 };
 
 /// Whether a step's error is more than a wait for another event.

@@ -3,6 +3,8 @@
 #include "core/sql_shape.hpp"
 #include "core/utf8.hpp"
 #include "quadrille/error.hpp"
+#include "replay/casefile/effect_text.hpp"
+#include "runtime/steps/step_recorder.hpp"
 
 namespace quadrille::rerun {
 namespace {
@@ -28,6 +30,39 @@ const google::protobuf::Message* ReplayedStep::recorded_outcome() const {
   watch_.used_outcome = true;
   if (watch_.recorded && watch_.record != nullptr) watch_.effects.note_derived_answer();
   return watch_.recorded.get();
+}
+
+std::chrono::system_clock::time_point ReplayedStep::trigger_time() const {
+  watch_.trigger_time = runner().context().cause.recorded_at;
+  return watch_.trigger_time ? *watch_.trigger_time : now();
+}
+
+void ReplayedStep::judge_again(Effect& effect) const {
+  const bool is_answered = effect.exception() == Effect::NONE;
+  for (const auto* earlier : watch_.responses)  // a retry gets the stored answer, which has no response
+    if (!effect.has_response() && is_answered && earlier->answer() == effect.answer() &&
+        std::ranges::equal(earlier->argument(), effect.argument()))
+      *effect.mutable_response() = earlier->response();
+  if (call_->has_judge && !effect.response().had_judge() && (is_answered || !effect.answer().empty()))
+    watch_.effects.note_unchecked(std::string("the provider's judge, because the recording lacks the response's ") +
+                                  (effect.has_response() ? "headers" : "status and headers"));
+  if (!effect.has_response()) return;
+  auto response = runtime::response_in(effect);
+  auto judged = effect;
+  try {
+    judged.set_answer(call_->interpret(response));
+    judged.clear_exception();
+    judged.clear_error();
+  } catch (const Error&) {
+    runtime::note_current_exception(judged);
+  }
+  if (response.meaning != effect.response().meaning())
+    watch_.judged_differently.push_back("~ " + casefile::call_text(effect) + " is now judged as " + response.meaning +
+                                        " instead of " + effect.response().meaning());
+  else if (judged.exception() != Effect::NONE && !is_answered)
+    return;  // only the recorded error knows of outages and tokens
+  if (!judged.answer().ends_with(response.body)) judged.clear_response();
+  effect = std::move(judged);
 }
 
 bool ReplayedStep::has_result(const Effect* recorded) const {
@@ -77,6 +112,7 @@ void ReplayedStep::run_changed_query(const Effect& query, const Effect* recorded
 const ReplayedStep::Effect* ReplayedStep::answer_sql(const Effect& sql, const Effect* recorded,
                                                      const Execute& execute) const {
   const auto& statement = sql.argument(0);
+  if (runner().only_compares() && !shape_of(statement).only_reads()) return nullptr;
   const bool is_query = asks_for_rows(statement) || (recorded != nullptr && !recorded->row().empty());
   if (recorded != nullptr)
     for (const auto& earlier : watch_.record->effect()) {
@@ -127,13 +163,17 @@ void ReplayedStep::perform(Effect& effect, const Execute& execute) const {
   const auto* recorded = watch_.effects.match(effect);
   auto& performed = watch_.performed.emplace_back(effect);
   const bool is_call = function == "outside" || function == "calls" || function == "idempotency_key";
+  // The run of a repeated notice has changed nothing, whatever its record lists.
+  const bool is_discarded = runner().only_compares() && has_result(recorded);
   const auto* answer = is_call             ? answer_call(effect, recorded, execute)
+                       : is_discarded      ? recorded
                        : function == "sql" ? answer_sql(effect, recorded, execute)
                                            : answer_resource(effect, recorded, execute);
   if (answer != nullptr) {
     effect = *answer;
     *effect.mutable_argument() = performed.argument();
     effect.clear_redacted_argument();
+    if (is_call && call_->interpret) judge_again(effect);
   }
   performed = effect;
   // Without an answer, the step derives it from its recorded outcome.

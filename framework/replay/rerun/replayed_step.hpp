@@ -2,6 +2,7 @@
 
 #include "replay/rerun/watched.hpp"
 #include "runtime/steps/effect_step.hpp"
+#include "runtime/steps/step_runner.hpp"
 
 namespace quadrille::rerun {
 
@@ -18,6 +19,11 @@ class ReplayedStep final : public runtime::EffectStep {
     return !(watch_.has_diverged && watch_.had_event_to_undo) && watch_.effects.has_effects();
   }
   [[nodiscard]] const google::protobuf::Message* recorded_outcome() const override;
+  [[nodiscard]] std::chrono::system_clock::time_point trigger_time() const override;
+  void run_call(detail::OutsideCall& call) const override {
+    call_ = &call;
+    EffectStep::run_call(call);
+  }
 
  private:
   using Execute = std::function<void()>;
@@ -27,10 +33,14 @@ class ReplayedStep final : public runtime::EffectStep {
   const Effect* answer_sql(const Effect& sql, const Effect* recorded, const Execute& execute) const;
   const Effect* answer_resource(const Effect& use, const Effect* recorded, const Execute& execute) const;
   void run_changed_query(const Effect& query, const Effect* recorded, const Execute& execute) const;
+  /// Replaces the recorded result if the program's judge or options now give its response another meaning.
+  void judge_again(Effect& effect) const;
+  [[nodiscard]] const runtime::StepRunner& runner() const { return static_cast<runtime::StepRunner&>(*step_runner()); }
   [[nodiscard]] bool has_result(const Effect* recorded) const;
 
   Watch& watch_;
   OwnTables& tables_;
+  mutable const detail::OutsideCall* call_ = nullptr;  ///< valid while that call is performed
 };
 
 }  // namespace quadrille::rerun

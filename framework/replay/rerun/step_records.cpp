@@ -5,6 +5,7 @@
 #include "runtime/steps/edited_retry.hpp"
 
 #include <algorithm>
+#include <functional>
 
 namespace quadrille::rerun {
 namespace {
@@ -21,28 +22,29 @@ bool is_record_of(const StepRecord& record, const Item& item, bool is_varied) {
   return ids.empty() && same_trigger;
 }
 
-/// Whether the run has a place in the plan. A failed attempt shares that of the attempt that succeeded.
-bool is_planned(const StepRecord& record, const Plan& plan) {
-  return std::ranges::any_of(plan.items, [&](const Item& item) {
-    return item.run && item.run->step->declared->name == record.step() && item.run->cause.id == record.cause_id();
-  });
+bool has_same_trigger(const StepRecord& record, const Item& item) {
+  return item.run && item.run->step->declared->name == record.step() && item.run->cause.id == record.cause_id();
 }
 
-void add_eventless_run(const runtime::Part& part, const StepRecord& record, Plan& plan) {
-  const auto* step = part.declared().find_step(record.step());
-  if (step == nullptr && record.error().empty() && !record.effect().empty())
-    plan.could_not =
-        "the program has no step " + record.step() + ", which called " + casefile::call_text(record.effect(0));
-  if (step == nullptr || step->start != contract::Start::timer) return;
-  for (auto item = plan.items.begin(); item != plan.items.end(); ++item) {
-    const auto armed_by = std::ranges::find(item->recorded, record.cause_id(), &Event::id);
-    if (armed_by == item->recorded.end()) continue;
-    auto run = timer_run(part.step(record.step()), *armed_by);
-    run.cause.key = record.key();
-    run.at = item->at;
-    plan.items.insert(std::next(item), Item{std::move(run), {}, item->at});
-    return;
+/// Adds the run of a timer or command behind the events that its step saw. Null if the case lacks its cause.
+PlannedRun* add_run(const runtime::Part& part, const StepRecord& record, Plan& plan) {
+  std::optional<PlannedRun> run;
+  auto place = plan.items.begin();
+  for (std::uint64_t version = 0; place != plan.items.end(); ++place) {
+    for (const auto& event : place->recorded) version += event.stream.key == record.key() ? 1U : 0U;
+    if (run && (version > record.version() || !record.has_command())) break;
+    const auto cause = std::ranges::find(place->recorded, record.cause_id(), &Event::id);
+    if (cause != place->recorded.end()) run = timer_run(part.step(record.step()), *cause);
   }
+  if (!run) return nullptr;
+  run->cause.key = record.key();
+  run->at = std::prev(place)->at;
+  if (record.has_command()) {
+    run->start = casefile::v1::Run::COMMAND;
+    run->trigger = part.parse(run->step->declared->input, "");
+    run->at = TimePoint(std::chrono::microseconds(record.time_us()));
+  }
+  return &*plan.items.insert(place, Item{run, {}, run->at})->run;  // NOLINT(bugprone-unchecked-optional-access)
 }
 
 /// The last attempt counts, unless it has done nothing because a timeout or another step ended the failures before it.
@@ -52,12 +54,61 @@ void attach_record(const StepRecord& record, int index, PlannedRun& run) {
     run.skipped_attempt = index;
     return;
   }
+  if (run.record != nullptr && !run.record->error().empty()) run.failed_attempts.push_back(run.record);
   run.record_index = index;
   run.record = &record;
   run.recorded_error = record.error();
   if (!record.has_command() || !run.trigger) return;
   run.note.clear();
   if (!run.trigger->ParseFromString(record.command())) run.missing = "a command that this program can parse";
+}
+
+/// Gives a record its run, and adds that run if no event shows it. Returns why that is impossible, if so.
+std::string place_record(const runtime::Part& part, const casefile::v1::Header& header, int index, Plan& plan) {
+  const auto& record = header.step_record(index);
+  const auto* step = part.declared().find_step(record.step());
+  if (step == nullptr && record.event_id().empty() && record.error().empty() && !record.effect().empty())
+    plan.could_not =
+        "the program has no step " + record.step() + ", which called " + casefile::call_text(record.effect(0));
+  if (step == nullptr) return "the program has no such step";
+  const bool is_planned = std::ranges::any_of(plan.items, std::bind_front(has_same_trigger, std::cref(record)));
+  // Several commands can continue one event, so each has a run of its own.
+  if (record.event_id().empty() && (step->start == contract::Start::command || !is_planned)) {
+    if (step->start == contract::Start::command && !record.has_command())
+      return "the recording lacks its command; an export needs --with-personal-data";
+    auto* run = record.has_command() || step->start == contract::Start::timer ? add_run(part, record, plan) : nullptr;
+    if (run != nullptr) attach_record(record, index, *run);
+    // A running saga may have gone on since its events were read.
+    const bool is_newer = TimePoint(std::chrono::microseconds(record.time_us())) > plan.end && !plan.ended;
+    return run != nullptr || is_newer ? "" : "the recording lacks its trigger, or the step no longer takes it";
+  }
+  for (auto& item : plan.items)
+    if (item.run && is_record_of(record, item, header.has_variation()))
+      attach_record(record, index, *item.run);
+    else if (item.run && !record.error().empty() && has_same_trigger(record, item))
+      item.run->failed_attempts.push_back(&record);
+  return {};
+}
+
+bool are_same_command(const StepRecord& one, const StepRecord& other) {
+  return one.participant() == other.participant() && one.step() == other.step() && one.cause_id() == other.cause_id() &&
+         one.command() == other.command();
+}
+
+/// Replaces the runs of a step by its recorded commands, as the variation has them.
+void vary_commands(const runtime::Part& part, const casefile::v1::CommandChange& change,
+                   const std::vector<const StepRecord*>& records, Plan& plan) {
+  const auto is_of_step = [&](const Item& item) { return item.run && item.run->step->declared->name == change.step(); };
+  std::erase_if(plan.items, is_of_step);
+  for (const auto* record : records)
+    for (std::uint32_t copy = 0; record->step() == change.step() && copy < std::min(change.times(), 2U); ++copy) {
+      PlannedRun run{.step = &part.step(change.step()), .start = casefile::v1::Run::COMMAND, .cause = {record->key()}};
+      run.trigger = part.parse(run.step->declared->input, record->command());
+      run.record = record;
+      run.at = TimePoint(std::chrono::microseconds(record->time_us()));
+      const auto place = std::ranges::find_if(plan.items, [&](const Item& item) { return item.at > run.at; });
+      plan.items.insert(place, {run, {}, run.at + std::chrono::microseconds(change.delay_us())});
+    }
 }
 
 /// Every attempt leaves a record, so a message without one is in flight or blocked, unless records were lost.
@@ -92,13 +143,31 @@ std::map<std::string, std::optional<std::string>> edited_payloads(const casefile
 }
 
 void attach_step_records(const runtime::Part& part, const casefile::v1::Case& one, Plan& plan) {
-  for (int index = 0; index < one.header().step_record_size(); ++index) {
-    const auto& record = one.header().step_record(index);
+  const auto& records = one.header().step_record();
+  std::vector<const StepRecord*> commands;
+  std::vector<const StepRecord*> retried_commands;
+  for (int index = 0; index < records.size(); ++index) {
+    const auto& record = records[index];
     if (record.participant() != part.name() || record.step().empty()) continue;
-    if (record.event_id().empty() && !is_planned(record, plan)) add_eventless_run(part, record, plan);
-    for (auto& item : plan.items)
-      if (item.run && is_record_of(record, item, one.header().has_variation())) attach_record(record, index, *item.run);
+    const auto* step = part.declared().find_step(record.step());
+    if (step != nullptr && step->start == contract::Start::command && !record.error().empty() &&
+        std::any_of(records.begin() + index + 1, records.end(), std::bind_front(are_same_command, std::cref(record)))) {
+      retried_commands.push_back(&record);
+      continue;
+    }
+    const auto why = place_record(part, one.header(), index, plan);
+    // The planner reports the events that have no run.
+    if (!why.empty() && record.event_id().empty()) plan.not_repeated.emplace_back(&record, why);
+    if (record.has_command()) commands.push_back(&record);
   }
+  for (const auto* record : retried_commands)
+    for (auto& item : plan.items)
+      if (item.run && item.run->record != nullptr && are_same_command(*record, *item.run->record)) {
+        item.run->failed_attempts.push_back(record);
+        break;
+      }
+  for (const auto& change : one.header().variation().command())
+    if (change.participant() == part.name()) vary_commands(part, change, commands, plan);
   if (!one.header().step_record().empty()) mark_pending(plan);
 }
 

@@ -11,7 +11,7 @@ namespace quadrille::rerun {
 [[nodiscard]] std::map<std::string, std::optional<std::string>> edited_payloads(const casefile::v1::Case& one,
                                                                                 const std::string& participant);
 
-/// Gives each run its step record, and adds the timer runs that recorded no event. `one` must outlive the plan.
+/// Gives each run its step record, and adds the runs that recorded no event. `one` must outlive the plan.
 void attach_step_records(const runtime::Part& part, const casefile::v1::Case& one, Plan& plan);
 
 }  // namespace quadrille::rerun

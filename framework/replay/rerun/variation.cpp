@@ -18,6 +18,19 @@ testing::World::Settings variation_settings(const Plan& plan, const casefile::v1
   return settings;
 }
 
+bool is_sent_again(const Item& item, const casefile::v1::Variation& variation) {
+  if (!item.run || item.run->start != casefile::v1::Run::COMMAND) return false;
+  const auto& step = *item.run->step->declared;
+  return !item.recorded.empty() || !step.finishes.empty() ||
+         std::ranges::count(variation.command(), step.name, &casefile::v1::CommandChange::step) > 0;
+}
+
+TimePoint end_of(const Plan& plan) {
+  auto end = plan.end;
+  for (const auto& item : plan.items) end = std::max(end, item.at);
+  return end;
+}
+
 void correlate(const runtime::Part& part, const runtime::PlannedStep& step, Transaction& transaction,
                const std::string& key, google::protobuf::Message& command) {
   if (step.correlation.empty() || runtime::waiting_aggregate(step, transaction, part.key_of(command))) return;
@@ -42,7 +55,7 @@ const Item* answering_item(const Plan& plan, const Item* item) {
 void note_other_order(const Plan& plan, const Item* item, const std::set<const Item*>& done, OwnTables& tables) {
   for (const auto& other : plan.items)
     if (item != nullptr && other.run && other.run->record != nullptr && other.run->record->error().empty() &&
-        done.contains(&other) != (&other < item))
+        !other.run->may_be_repeated_notice() && done.contains(&other) != (&other < item))
       tables.note_changed(*other.run->record);
 }
 

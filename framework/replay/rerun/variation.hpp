@@ -30,4 +30,10 @@ void note_other_order(const Plan& plan, const Item* item, const std::set<const I
 /// A trace context with the same rounds and items, and without random ids.
 [[nodiscard]] std::string scope_only(const std::string& trace_context);
 
+/// Whether the item is a command that the variation sends. One without events is sent only if it is a provider's result
+/// or is varied itself, because a client's refused command would change the saga at another time.
+[[nodiscard]] bool is_sent_again(const Item& item, const casefile::v1::Variation& variation);
+/// The time of the last event or command.
+[[nodiscard]] TimePoint end_of(const Plan& plan);
+
 }  // namespace quadrille::rerun

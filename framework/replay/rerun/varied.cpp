@@ -61,7 +61,7 @@ class Varied {
 
   Report go() {
     for (const auto& item : plan_.items)
-      if (item.run && item.run->start == Run::COMMAND)
+      if (is_sent_again(item, variation_))
         commands_.push_back(&item);
       else if (!item.run && item.recorded.front().saga_id != plan_.saga_id && bench_->continues(item.recorded))
         bench_->append(item.recorded, now());
@@ -72,10 +72,10 @@ class Varied {
         held_.push_back(&event->second);
         settle();
       }
-    run_until(plan_.end);
+    run_until(end_of(plan_));
     for (int moments = 0; variation_.through_gate() && moments < most_moments && repetitions_ < most_repetitions;
          ++moments)
-      if (!next_moment(plan_.end + horizon)) break;
+      if (!next_moment(end_of(plan_) + horizon)) break;
     report_waiting();
     bench_->describe(report_);
     return std::move(report_);
@@ -138,7 +138,7 @@ class Varied {
     const auto& recorded = *item.run;
     const auto& step = part_.step(recorded.step->declared->name);
     if (!recorded.missing.empty()) {
-      if (!bench_->continues(item.recorded)) return true;
+      if (item.recorded.empty() || !bench_->continues(item.recorded)) return true;
       bench_->append(item.recorded, now());
       add_events(add_line(recorded), new_events()).set_note("as recorded: " + recorded.missing);
       return true;
@@ -147,9 +147,10 @@ class Varied {
     command->CopyFrom(*recorded.trigger);
     correlate(part_, step, *store().begin(), recorded.cause.key, *command);
     command_ = &item;
+    const auto key = item.recorded.empty() ? std::to_string(&item - plan_.items.data()) : recorded.heard.id;
     const auto answer = world_.instances().front()->loops->commands().run(
         step, *command,
-        {.idempotency_key = recorded.heard.id, .trace_context = recorded.cause.traceparent, .saga_id = plan_.saga_id});
+        {.idempotency_key = key, .trace_context = recorded.cause.traceparent, .saga_id = plan_.saga_id});
     command_ = nullptr;
     if (answer.status == 404) return false;
     if (answer.status > 409 && (calls_.empty() || calls_.back().error.empty())) {
@@ -238,6 +239,7 @@ class Varied {
     }
     const auto* source = answering_item(plan_, call.item);
     if (source != nullptr) call.run.record = source->run->record;
+    if (source != nullptr) call.run.failed_attempts = source->run->failed_attempts;
     note_other_order(plan_, source, done_, participant_.tables());
     auto& watch = call.watch = watch_for(part_, plan_, call.run, source != nullptr ? source->recorded : std::vector<Event>());
     watch.has_diverged = true;

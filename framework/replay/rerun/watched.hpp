@@ -43,6 +43,9 @@ struct Watch {
   bool stopped_at_new_query = false;
   bool makes_up_answers = false;    ///< a new call gets an empty answer, because a test is to expect that call
   bool has_made_up_answer = false;  ///< for the call that is being performed
+  std::vector<const control::v1::Effect*> responses;  ///< the calls of earlier attempts that have one
+  std::vector<std::string> judged_differently;        ///< a line for each such response
+  std::optional<TimePoint> trigger_time;              ///< if the step has read it
 
   /// Ends the step, which needs `what`. Its result no longer counts, even if it catches the exception.
   void stop(const std::string& what);

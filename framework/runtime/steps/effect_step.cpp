@@ -30,7 +30,28 @@ std::vector<Step::Row> take_rows(EffectStep::Effect& effect) {
   return rows;
 }
 
+/// The body is stored once, in the answer. A response whose body is not there cannot be judged again.
+void store_response(const detail::OutsideCall& call, EffectStep::Effect& effect) {
+  if (!call.response || !effect.answer().ends_with(call.response->body)) return;
+  auto& stored = *effect.mutable_response();
+  stored.set_status(call.response->status);
+  stored.mutable_header()->Assign(call.response->headers.begin(), call.response->headers.end());
+  stored.set_body_bytes(static_cast<std::uint32_t>(call.response->body.size()));
+  stored.set_is_resend(call.response->is_resend);
+  stored.set_had_judge(call.has_judge);
+  stored.set_meaning(call.response->meaning);
+}
+
 }  // namespace
+
+detail::CallResponse response_in(const control::v1::Effect& effect) {
+  const auto& stored = effect.response();
+  const auto size = effect.answer().size();
+  return {stored.status(),
+          effect.answer().substr(size - std::min<std::size_t>(size, stored.body_bytes())),
+          {stored.header().begin(), stored.header().end()},
+          stored.is_resend()};
+}
 
 std::int64_t EffectStep::perform_numeric(Effect effect, const std::function<std::int64_t()>& execute) const {
   perform(effect, [&] { effect.set_number(execute()); });
@@ -47,10 +68,12 @@ void EffectStep::run_call(detail::OutsideCall& call) const {
       runtime_of(inner_).run_call(call);
     } catch (...) {
       effect.set_answer(call.answer.value_or(""));
+      store_response(call, effect);
       throw;
     }
     answered = call.answer.has_value();
     if (answered) effect.set_answer(std::move(*call.answer));
+    store_response(call, effect);
     store_rows(std::move(call.rows), effect);
   });
   if (answered) call.answer = std::move(*effect.mutable_answer());

@@ -17,6 +17,7 @@ class EffectStep : public Step {
   [[nodiscard]] const std::string& saga_id() const override { return inner_.saga_id(); }
   [[nodiscard]] const std::string& key() const override { return inner_.key(); }
   [[nodiscard]] std::chrono::system_clock::time_point now() const override { return inner_.now(); }
+  [[nodiscard]] std::chrono::system_clock::time_point trigger_time() const override { return inner_.trigger_time(); }
   [[nodiscard]] Round round() const override { return inner_.round(); }
   [[nodiscard]] AlreadyRecorded already_recorded() override { return inner_.already_recorded(); }
   [[nodiscard]] const google::protobuf::Message* recorded_outcome() const override { return inner_.recorded_outcome(); }
@@ -42,6 +43,9 @@ class EffectStep : public Step {
 
   Step& inner_;
 };
+
+/// The response that a Provider has recorded in this effect, without its meaning.
+[[nodiscard]] detail::CallResponse response_in(const control::v1::Effect& effect);
 
 /// The timers that the contract arms when `step` records an event. Uses the contract's delays, because an override by
 /// --timeout belongs to the deployment and not to the program.

@@ -17,6 +17,7 @@ struct Folded {
   std::unique_ptr<Aggregate> aggregate;
   std::uint64_t version = 0;
   std::uint64_t stored = 0;                        ///< the version of its newest snapshot; 0: there is none
+  std::uint64_t restored = 0;                      ///< the version of the snapshot that it was read from
   std::map<std::string, std::uint64_t> commanded;  ///< versions of its streams of commands, by category
   TimePoint loaded_at{};                           ///< when it was read from the beginning or from a snapshot
   SagaFacts facts{};

@@ -23,6 +23,9 @@ class StepContext final : public Step {
   [[nodiscard]] const std::string& saga_id() const override { return saga_id_; }
   [[nodiscard]] const std::string& key() const override { return key_; }
   [[nodiscard]] std::chrono::system_clock::time_point now() const override { return runner_.calls().step_time(); }
+  [[nodiscard]] std::chrono::system_clock::time_point trigger_time() const override {
+    return runner_.context().cause.recorded_at.value_or(runner_.calls().step_time());
+  }
   [[nodiscard]] AlreadyRecorded already_recorded() override;
   [[nodiscard]] bool hold(std::string_view resource, std::int64_t amount) override;
   std::int64_t release(std::string_view resource) override;

@@ -9,7 +9,6 @@
 #include <typeinfo>
 
 namespace quadrille::runtime {
-namespace {
 
 void note_current_exception(EffectStep::Effect& effect) {
   using Effect = EffectStep::Effect;
@@ -32,6 +31,8 @@ void note_current_exception(EffectStep::Effect& effect) {
     effect.set_error("an exception that is not a std::exception");
   }
 }
+
+namespace {
 
 void end_run(RecordedRun& run) {
   run.ended = std::chrono::system_clock::now();

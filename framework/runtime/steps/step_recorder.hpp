@@ -64,6 +64,9 @@ class StepRecorder final : public EffectStep {
   mutable std::exception_ptr last_error_;
 };
 
+/// Stores the exception that is being handled as the result of the effect.
+void note_current_exception(EffectStep::Effect& effect);
+
 /// A copy of the run that is blamed for a failure: the last one of `step`, or the last of all if `step` is empty. It
 /// has recorded no event and armed no timer. Null if that step had not begun.
 [[nodiscard]] std::shared_ptr<RecordedRun> failed_run(const Tally& tally, const std::string& step,

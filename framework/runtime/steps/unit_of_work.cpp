@@ -139,7 +139,7 @@ void UnitOfWork::take_in(const StreamName& stream, const History& page) {
   if (snapshot.version > 0) {
     folded.aggregate = part_.participant().new_aggregate();
     folded.aggregate->restore(snapshot.state);
-    folded.version = folded.stored = snapshot.version;
+    folded.version = folded.stored = folded.restored = snapshot.version;
     folded.facts.skip_to(snapshot.version);
   }
   for (const auto& event : events) {
@@ -193,6 +193,7 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
                     loaded(cause.key).facts);
   StepContext context(step, runner);
   StepRecorder recorder(context, part_, step, trigger, cause, event_count(loaded(cause.key)), tally_);
+  tally_.runs.back()->record.set_snapshot_version(loaded(cause.key).restored);
   if (input != nullptr) {
     const telemetry::Stopwatch watch;
     MessagePtr outcome;

@@ -1,5 +1,6 @@
 // What ProviderOptions can say about a provider.
 #include "core/base64.hpp"
+#include "provider/outcome.hpp"
 #include "unit/provider/shop.hpp"
 
 #include <thread>
@@ -81,6 +82,26 @@ TEST_F(DescribedProvider, AnAmbiguousDeclineOfAResendLeavesTheCallUnknown) {
   EXPECT_EQ(shop.count<OrderCompleted>(), 1);
   shop.place("2");
   EXPECT_EQ(shop.count<OrderCancelled>(), 1) << "the first response to a key is final";
+}
+
+TEST(RecordedResponse, HasTheHeadersForAJudgeButNoCredentials) {
+  ProviderOptions options{.response_headers = {"Idempotency-Key"}};
+  const quadrille::provider::Request request;
+  const quadrille::provider::Expectation expected{
+      .options = options, .request = request, .secrets = {"a-long-password"}};
+  const quadrille::provider::Exchange exchange{
+      .may_have_arrived = true,
+      .status = 200,
+      .headers = {{"echo", "a-long-password"}, {"idempotency-key", "7"}, {"set-cookie", "id=1"}}};
+  const auto headers = [&] {
+    return quadrille::provider::Outcome(exchange, expected)
+        .response()
+        .value_or(quadrille::detail::CallResponse())
+        .headers;
+  };
+  EXPECT_THAT(headers(), ::testing::ElementsAre("idempotency-key: 7"));
+  options.judge = [](const ProviderResponse&) { return quadrille::ProviderVerdict::by_status; };
+  EXPECT_THAT(headers(), ::testing::ElementsAre("echo: ***", "idempotency-key: 7"));
 }
 
 TEST_F(DescribedProvider, AStepReadsTheHeadersThatAreRecordedAlsoInARetry) {

@@ -177,7 +177,8 @@ void add_vary(CLI::App& cases, int& exit_code) {
       "vary",
       "Rerun a recorded saga with changed deliveries.\n\n"
       "Reports the outcome for each participant alone, then for the whole saga, in which the participants\n"
-      "consume each other's new events. Name events by id, or by type without the package.\n\n"
+      "consume each other's new events. Name events by id, or by type without the package.\n"
+      "--delay, --twice and --drop also take the type of a webhook, or of another command that continues a saga.\n\n"
       "  quadrille case vary double.case --participant payment=build/bin/webshop --drop ShipmentRefused\n"
       "  quadrille case vary double.case --participant payment=build/bin/webshop --delay ShipmentRefused=2h\n"
       "  quadrille case vary double.case --participant payment=build/bin/webshop --set OrderPlaced.cents=500\n"
@@ -214,7 +215,8 @@ void add_vary(CLI::App& cases, int& exit_code) {
     std::cout << "each participant alone, on the recorded events of the others\n";
     exit_code = print_reruns(programs, varied, options->fuzz, {options->file}, false, false);
     if (options->fuzz.tries > 0) return;
-    if (!options->twice.empty()) std::cout << "The runs above bypass the inbox. In the whole saga, it drops the duplicate.\n";
+    if (!options->twice.empty() && varied.at(0).header().variation().command().empty())
+      std::cout << "The runs above bypass the inbox. In the whole saga, it drops the duplicate.\n";
     for (const auto& one : all) std::cout << terminal::printable_lines(course_of(one, programs, changes));
   });
 }

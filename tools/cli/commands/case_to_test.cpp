@@ -51,6 +51,18 @@ std::string why_not_reproduced(const casefile::v1::Run& step, bool accepts) {
                              : "";
 }
 
+/// Why a test would pass with and without a bug in this run. Empty if it would not.
+std::string why_not_pinned(const casefile::v1::Case& one, const casefile::v1::Run& step, bool accepts) {
+  if (step.verdict() == casefile::v1::NOT_RUN) return step.step().empty() ? "" : step.note();
+  if (cases::is_refused_command(step, accepts)) return "its command has failed; fix the step, and add --accept";
+  if (step.only_judged_differently() && step.recorded_error().empty() && step.error().empty())
+    return "a response is judged differently, but the step does the same; test the judge by itself";
+  if (step.verdict() == casefile::v1::DIFFERENT && step.has_step_record() &&
+      one.header().step_record().at(step.step_record()).snapshot_version() > 0)
+    return "a test uses no snapshot; if the bug is in snapshot() or restore(), test those by themselves";
+  return {};
+}
+
 cases::TestSource test_of(const ToTestOptions& options, const casefile::v1::Case& one, const cases::Program& program,
                           const casefile::v1::Report& report, int& changes) {
   if (options.accepts && report.service_class().empty())
@@ -87,6 +99,9 @@ cases::TestSource test_of(const ToTestOptions& options, const casefile::v1::Case
     if (const auto why = why_not_reproduced(step, options.accepts); !why.empty())
       std::cerr << terminal::printable("warning: the test does not reproduce " + step.step() + " as recorded: " + why)
                 << "\n";
+  for (const auto& step : report.run())
+    if (const auto why = why_not_pinned(one, step, options.accepts); !why.empty())
+      std::cerr << terminal::printable("warning: the test cannot pin " + step.step() + ": " + why) << "\n";
   return test;
 }
 

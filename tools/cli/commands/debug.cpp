@@ -83,14 +83,19 @@ std::string violations_text(const casefile::v1::Case& one, const std::vector<Eve
 
 /// Errors and operator actions. Step records also know the errors of steps that are still being retried.
 std::string incidents_text(const casefile::v1::Case& one, const std::vector<Event>& events) {
-  std::map<std::string, std::string> errors;
+  std::set<std::pair<std::string, std::string>> errors;  // step and text
   std::string actions;
-  for (const auto& record : one.header().step_record())
-    if (!record.error().empty())
-      errors[record.participant() + "." + record.step() + record.unobserved_step()] = record.error();
+  for (const auto& record : one.header().step_record()) {
+    const auto step = record.participant() + "." + record.step() + record.unobserved_step();
+    if (!record.error().empty()) errors.emplace(step, record.error());
+    for (const auto& effect : record.effect())  // the server's text may quote a row
+      if (!effect.error().empty() && (record.error().empty() || &effect != &*record.effect().rbegin()))
+        errors.emplace(step, (effect.sqlstate().empty() ? effect.error() : "SQLSTATE " + effect.sqlstate()) +
+                                 " (the step went on)");
+  }
   for (const auto& event : one.event()) {
     if (v1::StepStuck stuck; event.type() == stuck.GetTypeName() && stuck.ParseFromString(event.payload()))
-      errors[stuck.participant() + "." + stuck.step()] = stuck.last_error();
+      errors.emplace(stuck.participant() + "." + stuck.step(), stuck.last_error());
     if (v1::ActTaken action; event.type() == action.GetTypeName() && action.ParseFromString(event.payload()))
       actions += "action by " + action.who() + ": " + action.act() + " (" + action.why() + ")\n";
   }
@@ -148,7 +153,7 @@ int stop_in_gdb(const DebugOptions& options, const std::vector<cases::Program>& 
     std::multimap<TimePoint, std::pair<std::size_t, const casefile::v1::Run*>> wanted;
     for (const auto& [program, report] : reruns.front().reports)
       for (const auto& step : report.run()) {
-        if (step.dropped()) continue;
+        if (step.dropped() || step.verdict() == casefile::v1::NOT_RUN) continue;
         if (options.step.empty() ? needs_attention(step) : step.step() == options.step)
           wanted.insert({to_time(step.at()), {program, &step}});
         steps.insert(" " + step.step());

@@ -130,6 +130,10 @@ std::vector<casefile::v1::Report> run(const Program& program, const std::vector<
     if (!program.participant.empty() && report.participant() != program.participant)
       throw std::runtime_error("--participant " + program.participant + "=" + program.path +
                                ": that is the program of " + report.participant());
+  for (std::size_t i = 0; i < cases.size(); ++i)
+    for (const auto& change : cases[i].header().variation().command())
+      if (change.participant() == reports[i].participant() && !reports[i].varies_commands())
+        throw std::runtime_error(program.path + " cannot vary a command; rebuild it with this release");
   return reports;
 }
 

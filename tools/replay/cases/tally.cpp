@@ -71,7 +71,7 @@ std::size_t changed_causes(const casefile::v1::Case& saga, const Run& run) {
 std::string why_incomplete(const casefile::v1::Case& one, const Report& report) {
   if (!report.variation().empty() || casefile::has_findings(report)) return {};
   for (const auto& run : report.run()) {
-    if (run.verdict() != casefile::v1::NOT_RUN) continue;
+    if (run.verdict() != casefile::v1::NOT_RUN || run.recorded().empty()) continue;
     // Events that other sagas left in a shared stream only rebuild the state, and are never run.
     for (const auto& event : one.event())
       if (event.saga_id() == one.header().saga_id() && event.source() == report.participant() &&
@@ -100,7 +100,8 @@ void Tally::add(const casefile::v1::Case& saga, const Report& report) {
   for (const auto& run : report.run()) {
     if (run.other_saga()) continue;
     ++runs_[run.verdict()];
-    if (run.verdict() != casefile::v1::IN_FLIGHT && !run.dropped()) exercised_[run.step()] = true;
+    if (run.verdict() != casefile::v1::IN_FLIGHT && run.verdict() != casefile::v1::NOT_RUN && !run.dropped())
+      exercised_[run.step()] = true;
     if (run.verdict() == casefile::v1::NOT_RECORDED) missing.insert(missing_data(run));
     for (const auto& reason : run.unchecked()) ++unchecked_[reason];
     if (is_finding(run) && changes.insert(change_of(run)).second) count(changes_[change_of(run)], run);

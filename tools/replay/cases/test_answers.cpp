@@ -2,6 +2,7 @@
 
 #include "contract/cpp_names.hpp"
 #include "core/sql_shape.hpp"
+#include "runtime/steps/effect_step.hpp"
 
 #include <algorithm>
 #include <sstream>
@@ -45,7 +46,15 @@ std::string exception_source(const Effect& effect) {
          bytes_source(effect.constraint()) + ")";
 }
 
+std::string response_source(const detail::CallResponse& response) {
+  std::string headers;
+  for (const auto& header : response.headers) headers += (headers.empty() ? "" : ", ") + bytes_source(header);
+  return ".responds(" + std::to_string(response.status) + ", " + bytes_source(response.body) + ", {" + headers + "}" +
+         (response.is_resend ? ", true)" : ")");
+}
+
 std::string call_source(const Effect& effect) {
+  if (effect.has_response()) return response_source(runtime::response_in(effect));
   const bool is_sql = effect.function() == "sql";
   const auto statement = bytes_source(effect.argument(0));
   if (effect.function() == "calls") return ".calls(" + statement + rows_source(effect) + ")";

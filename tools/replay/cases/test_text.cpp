@@ -76,6 +76,7 @@ class TestWriter {
       for (const auto& said : first.recorded()) body_ += "  scenario.given(" + message(said) + ");\n";
       return;
     }
+    if (is_refused_command(first, accepts_)) return;
     bool unfinished = false;
     for (const auto* run : runs) {
       if (run->stopped() && run->has_step_record() &&
@@ -164,6 +165,7 @@ class TestWriter {
       for (const auto& event : *events)
         if (event.id() == run.cause_id() && !Scope::of(event.traceparent()).empty())
           body_ += "\n      .in_trace(" + contract::cpp_literal(event.traceparent()) + ")";
+    if (run.has_trigger_time_us()) body_ += "\n      .triggered_at(" + std::to_string(run.trigger_time_us()) + ")";
     if (run.has_outcome()) body_ += "\n      .outcome(" + message(run.outcome()) + ")";
     const bool has_effects = accepts_ || (run.has_step_record() && !record.truncated());
     if (has_effects && is_finished) body_ += effect_calls(record.effect(), has_database_ && !accepts_);
@@ -215,6 +217,10 @@ std::string upper_first(std::string text) {
 }
 
 }  // namespace
+
+bool is_refused_command(const Run& run, bool accepts) {
+  return run.start() == Run::COMMAND && !run.recorded_error().empty() && (!accepts || !run.error().empty());
+}
 
 TestNames usual_names(const casefile::v1::Case& one, const std::string& participant, std::string package) {
   TestNames names;

@@ -41,4 +41,7 @@ struct TestSource {
 
 [[nodiscard]] std::string test_file(const std::string& saga_id, const std::vector<TestSource>& tests);
 
+/// A test leaves such a run out, because a record does not tell a bug from a refusal that is right.
+[[nodiscard]] bool is_refused_command(const casefile::v1::Run& run, bool accepts);
+
 }  // namespace quadrille::cases

@@ -24,6 +24,32 @@ bool is_meant(const Change& change, const casefile::v1::Case& one, const casefil
          (event.id() == change.event || short_name(event.type()) == change.event);
 }
 
+/// A recorded command that continues the saga, and whose step or type has the change's name. Null if there is none.
+const control::v1::StepRecord* command_of(const Change& change, const casefile::v1::Case& one) {
+  std::set<std::string> steps{change.event};
+  for (const auto& file : one.header().descriptors().file())
+    for (const auto& service : file.service())
+      for (const auto& method : service.method())
+        if (short_name(method.input_type()) == change.event) steps.insert(method.name());
+  for (const auto& record : one.header().step_record())
+    if (record.has_command() && !record.cause_id().empty() && steps.contains(record.step())) return &record;
+  return nullptr;
+}
+
+void apply(const Change& change, const control::v1::StepRecord& command, casefile::v1::Variation& variation) {
+  if (change.kind == Change::Kind::first || change.kind == Change::Kind::set)
+    throw std::runtime_error(change.event + " is a command; only --delay, --twice and --drop can change it");
+  auto& all = *variation.mutable_command();
+  const auto known = std::ranges::find(all, command.step(), &casefile::v1::CommandChange::step);
+  const bool is_new = known == all.end();
+  auto& varied = is_new ? *all.Add() : *known;
+  varied.set_participant(command.participant());
+  varied.set_step(command.step());
+  varied.set_delay_us(varied.delay_us() + std::chrono::microseconds(change.later).count());
+  if (is_new) varied.set_times(1);
+  if (change.kind != Change::Kind::delay) varied.set_times(change.kind == Change::Kind::twice ? 2 * varied.times() : 0);
+}
+
 const char* name_of(Change::Kind kind) {
   switch (kind) {
     case Change::Kind::drop:
@@ -77,6 +103,7 @@ casefile::v1::Variation hearing(const casefile::v1::Case& one, const std::vector
   std::string name;
   for (const auto& change : changes) {
     apply(change, heard);
+    if (const auto* command = command_of(change, one)) apply(change, *command, variation);
     name += (name.empty() ? "" : ", ") + std::string(name_of(change.kind)) + change.event;
     if (change.kind == Change::Kind::set) name += "." + change.field + "=" + change.value;
   }
@@ -108,9 +135,10 @@ casefile::v1::Case vary(casefile::v1::Case one, const std::string& participant, 
     if (types.size() > 1)
       throw std::runtime_error("'" + change.event + "' is ambiguous: the case holds " + *types.begin() + " and " +
                                *types.rbegin() + "; name the event by its id");
-    if (types.empty())
+    if (types.empty() && command_of(change, one) == nullptr)
       throw std::runtime_error("the case holds no event '" + change.event +
-                               "'; name one by its id or by its type without the package, as `case show` has them");
+                               "'; name one by its id or by its type without the package, as `case show` has them. "
+                               "A case file has webhooks only if it was exported --with-personal-data");
   }
   auto variation = hearing(one, changes);
   variation.set_participant(participant);

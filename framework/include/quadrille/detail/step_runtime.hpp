@@ -115,6 +115,15 @@ struct CallTerms {
   std::function<CallEffect(std::string_view answer)> effect_of{};  ///< may be empty
 };
 
+/// An HTTP response, as far as a rerun needs it to judge it again.
+struct CallResponse {
+  int status = 0;
+  std::string body{};
+  std::vector<std::string> headers{};  ///< NAME: VALUE
+  bool is_resend = false;
+  std::string meaning{};  ///< such as "declined"
+};
+
 /// A request to another system, on its way through recording, replay and the test kit.
 struct OutsideCall {
   using Function = std::function<std::string(std::string key)>;
@@ -133,6 +142,12 @@ struct OutsideCall {
   /// If the function throws, it may leave the provider's response here for the step record.
   std::optional<std::string> answer{};
   std::vector<std::vector<std::optional<std::string>>> rows{};  ///< the result of the effect `calls`
+
+  // Only a Provider sets the rest.
+  std::optional<CallResponse> response{};  ///< the one that `function` has received
+  /// Treats a recorded response as `function` treats a new one: sets its meaning, and returns the answer or throws.
+  std::function<std::string(CallResponse&)> interpret{};
+  bool has_judge = false;
 };
 
 /// What the runtime, replay and the test kit implement behind the templates of Step.

@@ -15,6 +15,8 @@ class StepAnswers {
  public:
   /// Sets Step::saga_id(), and Step::now() in microseconds since 1970.
   StepAnswers& in_saga(std::string saga_id, std::int64_t time_us);
+  /// Sets Step::trigger_time(), in microseconds since 1970. The default is Step::now().
+  StepAnswers& triggered_at(std::int64_t time_us);
   /// The trace context of the trigger, which holds its loop round and its fan-out item.
   StepAnswers& in_trace(std::string context);
   /// The rows of this statement, whatever its parameters. A statement that only writes needs no answer.
@@ -25,6 +27,8 @@ class StepAnswers {
   StepAnswers& sql_throws(std::string statement, const std::exception_ptr& error);
   /// The answer of the next outside call: a string, a number as text, or a serialized message.
   StepAnswers& outside(std::string answer);
+  /// The next outside call is a request of a Provider, which judges this response. A header is "name: value".
+  StepAnswers& responds(int status, std::string body, std::vector<std::string> headers = {}, bool is_resend = false);
   /// The next outside call throws instead.
   StepAnswers& outside_throws(const std::exception_ptr& error);
   /// The result of Step::calls() for this step. Each row has a key, a request and an answer.
@@ -58,6 +62,7 @@ class StepAnswers {
     std::vector<Step::Row> rows;
     std::string answer;
     std::exception_ptr error;
+    std::optional<detail::CallResponse> response{};
   };
 
   std::vector<Call> calls_;
@@ -68,6 +73,7 @@ class StepAnswers {
   std::string saga_id_;
   std::string trace_;
   std::optional<std::chrono::system_clock::time_point> now_;
+  std::optional<std::chrono::system_clock::time_point> trigger_time_;
   std::unique_ptr<google::protobuf::Message> outcome_;
 };
 
