@@ -12,7 +12,7 @@ function(weigh slots cost)
 endfunction()
 
 # Compilers.
-weigh(3 200 "Released.*ProgramBuilds" "Installed.(Begins|IsEnough)" "Walkthrough.Finds" ToTest)
+weigh(3 200 "Released.*ProgramBuilds" "Installed.(Begins|IsEnough)" "Walkthrough.Finds" ToTest OldSystem)
 # Clusters and fault campaigns.
 weigh(3 190 Chaos ".*OnACluster" ComposeServers)
 # Three NATS servers hold hundreds of elections here, beside eight services.

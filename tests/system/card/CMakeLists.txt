@@ -8,7 +8,7 @@ add_dependencies(quick-tests card card_test local-bank quadrille-tracker)
 add_dependencies(system_test buggy-card card local-bank)
 
 quadrille_tests(card_deployment_tests IN system_test
-  SOURCES deployment_test.cpp
+  SOURCES deployment_test.cpp history_test.cpp
   DEPS quadrille::embedded quadrille::postgres quadrille::test_support QuadrilleDep::httplib QuadrilleDep::pq nlohmann_json::nlohmann_json)
 
 add_test(NAME CardExample.PassesItsOwnTests COMMAND card_test WORKING_DIRECTORY ${card})
@@ -20,3 +20,4 @@ set_tests_properties(Reruns.AgreeWithLiveSagasInEveryMode
   PROPERTIES LABELS readme TIMEOUT 900 COST 100
   ENVIRONMENT "QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS};QUADRILLE_CLUSTER_TEMPLATE=${PROJECT_BINARY_DIR}/cluster-template")
 set_tests_properties(Reruns.AgreeWithLiveSagasInEveryMode PROPERTIES LABELS integration)
+add_subdirectory(history)

@@ -1,0 +1,10 @@
+# The card example's contract, with two more participants.
+set(parts ${card}/card.proto ${CMAKE_CURRENT_SOURCE_DIR}/wallet.proto.in)
+set(contracts ${CMAKE_CURRENT_BINARY_DIR}/contracts)
+execute_process(COMMAND ${CMAKE_COMMAND} -E cat ${parts} OUTPUT_VARIABLE text)
+file(CONFIGURE OUTPUT ${contracts}/card.proto CONTENT "@text@" @ONLY)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${parts})
+quadrille_contract(aged_card_contract PROTOS ${contracts}/card.proto IMPORT_DIR ${contracts})
+quadrille_program(aged-card SOURCES main.cpp DEPS aged_card_contract quadrille::provider quadrille::framework)
+target_include_directories(aged-card PRIVATE ${PROJECT_SOURCE_DIR}/services)
+add_dependencies(system_test aged-card)
