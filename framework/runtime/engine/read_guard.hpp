@@ -37,10 +37,10 @@ class KnownStatements {
 
 /// What an instance has learned about the queries of its steps.
 struct KnownQueries {
-  KnownStatements unlockable;     ///< the server has refused them a locking clause
-  KnownStatements after_calls;    ///< they have been sent in a run that must not be repeated
-  KnownStatements before_writes;  ///< and such a run has written what they read
-  KnownStatements before_turns;   ///< and row locks were not enough for that
+  KnownStatements unlockable;          ///< the server has refused them a locking clause
+  KnownStatements after_calls;         ///< they have been sent in a run that must not be repeated
+  KnownStatements before_writes;       ///< and such a run has written what they read
+  KnownStatements before_turns;        ///< and row locks were not enough for that
   KnownStatements before_hidden_rows;  ///< they precede a write whose rows a search has missed
 };
 
@@ -111,8 +111,8 @@ class ReadGuard {
   struct Query : Statement {
     std::set<SqlWrite> early{};  ///< whose locks it has run under
     std::set<SqlWrite> checked{};
-    std::optional<std::string> snapshot{};  ///< from before it was last seen to hold
-    std::set<std::string> versions{};       ///< of rows that were locked by then
+    std::optional<std::string> snapshot{};                ///< from before it was last seen to hold
+    std::set<std::string> versions{};                     ///< of rows that were locked by then
     std::optional<std::vector<SqlRow>> committed_rows{};  ///< its result without the step's own writes, if known
     std::vector<SqlCommand> settings{};                   ///< that it has run with
     bool avoids_row_locks = false;
