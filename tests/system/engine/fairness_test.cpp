@@ -37,10 +37,6 @@ TEST_P(Fairness, FloodOfOneKindHoldsUpNoOther) {
   sql("CREATE TABLE public.sales (ticket text); GRANT ALL ON public.sales TO quadrille_service; "
       "INSERT INTO quadrille.quantities (resource, total) VALUES ('stock', 1000)");
   warm_up();
-  const auto message = next_ticket("Refund:call Refund:write");
-  const auto retried = next_ticket("Refund:throw");
-  for (const auto& ticket : {message, retried}) send("Order", ticket);  // so that Refund has something to undo
-  ASSERT_TRUE(charged(22));
   pqxx::connection other(system_->owner_url("till"));
   pqxx::work blocker(other);
   blocker.exec(flood.blocker);
@@ -51,25 +47,27 @@ TEST_P(Fairness, FloodOfOneKindHoldsUpNoOther) {
   const auto hot = next_ticket(flood.script);
   for (int i = 0; i < flood.orders; ++i) send("Order", flood.one_key ? hot : next_ticket(flood.script));
 
-  send("Withdraw", message);
-  ASSERT_TRUE(has(message, "Charged Refunded")) << "a message, whose step needs a connection of its own";
+  const auto message = next_ticket("Reply:call Reply:write");
+  send("Ask", message);
+  ASSERT_TRUE(has(message, "Replied")) << "a message, whose step needs a connection of its own";
   const auto command = next_ticket("plain");
   send("Open", command);
   if (flood.timers == 0) {
     fire_timers();
     ASSERT_TRUE(has(command, "Opened Expired")) << "a timer";
   }
-  send("Withdraw", retried);
+  const auto retried = next_ticket("Reply:throw");
+  send("Ask", retried);
   ASSERT_TRUE(eventually([&] { return count("waiting WHERE attempts > 1 AND key = '" + retried + "'") == 1; }))
       << "a retry";
-  EXPECT_EQ(count("events WHERE type = 'tickets.Charged'"), 22) << "the flood is still there";
+  EXPECT_EQ(count("events WHERE type = 'tickets.Charged'"), 20) << "the flood is still there";
 
   blocker.commit();
   release();
-  ASSERT_TRUE(charged(22 + flood.orders));
+  ASSERT_TRUE(charged(20 + flood.orders));
   ASSERT_TRUE(eventually([&] { return count("waiting") == 1; }));
   EXPECT_EQ(sql("SELECT count(DISTINCT causation_id) FROM quadrille.events WHERE type = 'tickets.Charged'"),
-            std::to_string(22 + flood.orders));
+            std::to_string(20 + flood.orders));
   if (!flood.one_key) return;
   const auto in_order = [&](const std::string& column, const std::string& participant) {
     return sql(
@@ -105,16 +103,14 @@ TEST_F(SharedResources, RefusedConnectionIsNoFailedAttempt) {
 
 TEST_F(SharedResources, OneSettingRunsOneStepAtATime) {
   start({{"QUADRILLE_STEP_LIMIT", "*.concurrency=1"}});
-  send("Order", "Refund:note");
-  ASSERT_TRUE(charged(1));
   order(1, "Charge:note Charge:wait");
   ASSERT_TRUE(called(1));
   order(5, "Charge:note");
-  send("Withdraw", "Refund:note");
+  send("Ask", "Reply:note");
   ASSERT_TRUE(eventually([&] { return metric("jobs_queued") == 7; }));
   EXPECT_EQ(calls().size(), 1U);
   release();
-  EXPECT_TRUE(eventually([&] { return count("events") == 8; }));
+  EXPECT_TRUE(eventually([&] { return count("events") == 7; }));
 }
 
 TEST_F(SharedResources, WaitingForTheServiceObjectIsNoFailedAttempt) {

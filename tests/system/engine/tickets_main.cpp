@@ -94,12 +94,14 @@ struct Desk final : steps::DeskWith<NoState> {
     return outcome;
   }
   Withdrawn withdraw(const DeskRequest&, Step&) override { return {}; }
+  Asked ask(const DeskRequest&, Step&) override { return {}; }
 };
 
 struct Till final : steps::TillWith<NoState> {
   Opened open(const TillRequest&, Step&) override { return {}; }
   Charged charge(const Ordered&, Step& step) override { return perform<Charged>("Charge", step); }
   Refunded refund(const Withdrawn&, Step& step) override { return perform<Refunded>("Refund", step); }
+  Replied reply(const Asked&, Step& step) override { return perform<Replied>("Reply", step); }
   Seated seat(const SeatWanted&, Step& step) override { return perform<Seated>("Seat", step); }
   Expired expire(const quadrille::v1::Timer&, Step& step) override { return perform<Expired>("Expire", step); }
   void upcasters(quadrille::Upcasters& all) const override {
@@ -132,7 +134,7 @@ int main(int argc, char** argv) {
   ::setrlimit(RLIMIT_CORE, &no_core_files);
   using namespace tickets;
   if (std::getenv("TICKETS_DESK") != nullptr) {
-    auto edge = routes<DeskRequest>({"Order", "Withdraw"});
+    auto edge = routes<DeskRequest>({"Order", "Withdraw", "Ask"});
     edge.command<SplitRequest>("/Split", "Split");
     return quadrille::run<Desk>(argc, argv, edge);
   }
