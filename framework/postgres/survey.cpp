@@ -8,20 +8,23 @@ namespace quadrille::postgres {
 namespace {
 
 // A pending message that waits for a gap or for a version can become due without a change of its row, so it counts as
-// due.
+// due. A partial survey ($2) leaves out the outbox before $3, and the timers that are more than a minute away.
 constexpr Statement survey_queues{"read the queue statistics", R"(
   SELECT (extract(epoch FROM statement_timestamp()) * 1000000)::bigint,
     (SELECT (extract(epoch FROM least(greatest(due_at, 'epoch'), now() + interval '1 day')) * 1000000)::bigint
-     FROM quadrille.deadlines ORDER BY due_at LIMIT 1),
+     FROM quadrille.deadlines
+     WHERE due_at >= CASE WHEN $2::boolean THEN now() - interval '1 minute' ELSE '-infinity' END
+       AND due_at <= CASE WHEN $2::boolean THEN now() + interval '1 minute' ELSE 'infinity' END ORDER BY due_at LIMIT 1),
     (SELECT CASE WHEN count(*) = 100 OR bool_or(state = 2 OR left_type <> '') THEN 0
        ELSE (extract(epoch FROM min(least(greatest(due_at, 'epoch'), now() + interval '1 day'))) * 1000000)::bigint END
      FROM (SELECT state, left_type, due_at FROM quadrille.waiting WHERE (state <> 4) IS TRUE LIMIT 100) AS w),
-    (SELECT min(position) FROM quadrille.outbox),
+    (SELECT min(position) FROM quadrille.outbox WHERE position >= $3::bigint),
     CASE newest WHEN $1::bigint THEN newest ELSE quadrille.settled_position() END,
     concat_ws(' ', newest, pg_postmaster_start_time(), (SELECT max(since) FROM quadrille.versions),
       (SELECT concat(lost_commits, stream_alarm) FROM quadrille.identity),
       (SELECT count(*) FROM (SELECT FROM quadrille.waiting LIMIT 100) AS w)),
-    (extract(epoch FROM clock_timestamp()) * 1000000)::bigint
+    (extract(epoch FROM clock_timestamp()) * 1000000)::bigint,
+    pg_stat_get_dead_tuples('quadrille.outbox'::regclass)
   FROM (SELECT coalesce(max(position), 0) FROM quadrille.events) AS e (newest))",
                                   Statement::Effect::reads};
 
@@ -36,8 +39,12 @@ std::optional<TimePoint> Survey::run(Pool& pool) {
   if (began < next_run_) return std::nullopt;
   unseen_ = {};
   const auto settled = settled_;  // of the last survey, so this one sees every entry up to it
+  const bool is_partial = began < next_full_run_;
+  const auto first_entry = is_partial ? outlook_.first_in_outbox : 0;
+  const auto known_timer = is_partial ? outlook_.next_timer : TimePoint::max();
   lock.unlock();
-  const auto rows = Session(pool).read_alone(survey_queues, {std::to_string(settled)});
+  const auto rows = Session(pool).read_alone(
+      survey_queues, {std::to_string(settled), is_partial ? "true" : "false", std::to_string(first_entry)});
   const auto due = [&](std::size_t column) {
     return rows.is_null(0, column) ? TimePoint::max() : rows.time(0, column);
   };
@@ -46,6 +53,11 @@ std::optional<TimePoint> Survey::run(Pool& pool) {
   surveyed_at_ = now;
   settled_ = rows.count(0, 4);
   outlook_ = {due(1), due(2), !rows.is_null(0, 3), std::min(settled, settled_) + 1};
+  // An old snapshot keeps deleted rows in the indexes, and a full survey walks all of them.
+  constexpr std::uint64_t many_dead_rows = 5'000;
+  if (!is_partial && rows.count(0, 7) > many_dead_rows) next_full_run_ = began + std::chrono::seconds(10);
+  if (std::chrono::abs(known_timer - now) > std::chrono::seconds(50))
+    outlook_.next_timer = std::min(due(1), known_timer);
   if (outlook_.has_outbox) outlook_.first_in_outbox = std::min(outlook_.first_in_outbox, rows.count(0, 3));
   if (std::exchange(state_, rows.text(0, 5)) != rows.view(0, 5) || outlook_.has_outbox ||
       std::min(due(1), due(2)) <= now || began > valid_until_)

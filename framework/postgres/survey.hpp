@@ -35,6 +35,7 @@ class Survey {
   std::uint64_t settled_ = 0;
   Steady::time_point active_at_;
   Steady::time_point next_run_;
+  Steady::time_point next_full_run_;
   Steady::time_point valid_until_;
 };
 

@@ -29,6 +29,11 @@ bool Housekeeper::step() {
   const auto look_at_store = [this] {
     context_.store.rest_what_is_behind();
     sample();
+    // Beside an old snapshot, this walks the index entries of all calls that have ended since.
+    if (const auto now = context_.clock.steady(); now >= next_calls_) {
+      next_calls_ = now + std::chrono::seconds(10);
+      sample_calls();
+    }
     if (superseded_) superseded_->release(has_stuck_messages_, has_blocked_messages_);
   };
   return run_if_due(next_sample_, std::chrono::seconds(2), look_at_store) &&
@@ -80,8 +85,6 @@ void Housekeeper::sample() {
     metrics.set(telemetry::Gauge::waiting_messages, static_cast<double>(count), {state});
   for (const auto& [reason, count] : stuck)
     metrics.set(telemetry::Gauge::stuck_messages, static_cast<double>(count), {name_of(reason)});
-  metrics.set(telemetry::Gauge::calls_unknown,
-              static_cast<double>(unknown_calls(*transaction, context_.clock.now(), most_holds).size()));
   sample_providers(*transaction, waiting.at("retry") > 0);
   const auto expired = transaction->quantities().expired(context_.clock.now(), most_holds);
   metrics.set(telemetry::Gauge::holds_expired, static_cast<double>(expired.size()));
@@ -91,6 +94,12 @@ void Housekeeper::sample() {
                             " is still held, although the hold has expired or its saga has ended",
                         {.saga = hold.holder});
   if (!expired.empty()) reported_until_ = expired.back().expires_at;
+}
+
+void Housekeeper::sample_calls() const {
+  constexpr std::size_t max_counted = 1000;
+  const auto calls = unknown_calls(*context_.store.begin(), context_.clock.now(), max_counted);
+  context_.instruments.metrics.set(telemetry::Gauge::calls_unknown, static_cast<double>(calls.size()));
 }
 
 void Housekeeper::sample_providers(Transaction& transaction, bool may_have_waits) {

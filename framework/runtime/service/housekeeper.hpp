@@ -24,6 +24,7 @@ class Housekeeper {
   /// A chore that fails keeps no other from running.
   bool run_if_due(SteadyTime& next, std::chrono::milliseconds interval, const std::function<void()>& chore);
   void sample();
+  void sample_calls() const;
   void sample_providers(Transaction& transaction, bool may_have_waits);
 
   const Engine::Context& context_;
@@ -39,6 +40,7 @@ class Housekeeper {
   SteadyTime next_sample_;
   SteadyTime next_report_;
   SteadyTime next_prune_;
+  SteadyTime next_calls_{};
   Recurring task_;
 };
 
