@@ -25,7 +25,8 @@ struct GuardedWrite {
   std::function<void()> send;
   std::function<bool(const std::string& table, const LockedRows&)> approve;
   /// Asked after a write whose rows were not all locked before it. `has_searched`: the store has tried to find them.
-  std::function<bool(bool has_searched)> confirm;
+  /// Returns nothing if its queries cannot be repeated on another connection.
+  std::function<std::optional<bool>(bool has_searched)> confirm;
   std::vector<std::string> tables{};
   bool doubts_inserts = false;  ///< a new row may take the place of one that has just been deleted
 };

@@ -41,6 +41,8 @@ struct RowChanges {
   std::int64_t replaced = 0;  ///< updated or deleted
   std::int64_t inserted = 0;
   bool is_counted = true;  ///< otherwise, one replaced row is assumed
+
+  bool operator==(const RowChanges&) const = default;
 };
 
 /// Begins a trial and sends the write. Returns the tables that need an approval, by their oids.
@@ -96,8 +98,9 @@ void PostgresRowLocks::await_locks(const SqlCommand& statement) {
 }
 
 bool PostgresRowLocks::write_locked_rows(const GuardedWrite& write) {
-  constexpr int max_trials = 3;
+  constexpr int max_trials = 5;
   std::map<std::string, WriteTargets> targets;
+  std::map<std::string, RowChanges> previous;
   for (int trial = 0; trial < max_trials; ++trial) {
     const auto changes = changes_of(session_, write);
     const auto were_locked = [&](const auto& table) {
@@ -105,14 +108,21 @@ bool PostgresRowLocks::write_locked_rows(const GuardedWrite& write) {
       return found != targets.end() && table.second.is_counted &&
              found->second.count_replaced() >= table.second.replaced;
     };
-    if (std::ranges::all_of(changes, were_locked) || write.confirm(trial > 0)) {
+    const auto confirmed = std::ranges::all_of(changes, were_locked) ? true : write.confirm(trial > 0);
+    // If the query cannot be repeated elsewhere, a search of the whole table has the last word.
+    const bool needs_scan = std::exchange(previous, changes) == changes && !confirmed.has_value();
+    const auto is_searched = [&](const auto& table) {
+      return were_locked(table) || !table.second.is_counted || targets.at(table.first).is_exhausted();
+    };
+    if (confirmed.value_or(needs_scan && std::ranges::all_of(changes, is_searched))) {
       session_.run(within_step(end_trial));
       return true;
     }
     undo_trial(session_);
     for (const auto& [oid, change] : changes) {
       auto& found = targets.try_emplace(oid, transaction_, session_, write.statement, oid).first->second;
-      if (!write.approve(found.table(), found.lock(static_cast<std::size_t>(change.replaced)))) return false;
+      if (!write.approve(found.table(), found.lock(static_cast<std::size_t>(change.replaced), needs_scan)))
+        return false;
     }
   }
   return false;

@@ -51,22 +51,29 @@ WriteTargets::WriteTargets(Transaction& transaction, Session& session, const Sql
   for (std::size_t i = 0; i < answers[1].size(); ++i) index_conditions_.push_back(answers[1].text(i, 0));
 }
 
-const LockedRows& WriteTargets::lock(std::size_t expected) {
+const LockedRows& WriteTargets::lock(std::size_t expected, bool may_scan) {
   constexpr std::size_t max_other_rows = 500;  // a part of an index may match most of the table
   locked_ = {.query = {}, .rows = {{std::nullopt}}};
+  is_exhausted_ = true;
   if (expected == 0) return locked_;
-  auto found = returned_by_write();
+  std::optional<Found> found = may_scan ? Found() : returned_by_write();
+  const auto is_enough = [&] { return found && found->size() >= expected; };
   auto values = constants_of(write_.text);
   std::ranges::remove_copy(write_.parameters, std::back_inserter(values), sql_null);
-  for (const auto& condition : index_conditions_) {
-    if (found.size() >= expected) break;
-    auto rows = replaced_where({condition, {postgres::array_of(values)}}, expected + max_other_rows);
-    if (rows.size() > found.size()) found = std::move(rows);
-  }
-  if (found.empty()) return locked_;
-  auto query = lock_query(found);
-  if (auto rows = transaction_.try_step_sql(query.text, query.parameters))
+  for (const auto& condition : index_conditions_)
+    if (!is_enough())
+      found = replaced_where({condition, {postgres::array_of(values)}}, std::to_string(expected + max_other_rows));
+  // The cursor reads xmax after the write, which leaves a recent transaction or multixact there.
+  constexpr const char* recently_written = "age(xmax) <= 0 OR mxid_age(xmax) BETWEEN 0 AND 1000000";
+  const bool searches_all = may_scan && !is_enough();
+  if (searches_all) found = replaced_where({recently_written, {}}, "ALL");
+  is_exhausted_ = may_scan;
+  if (!found || found->empty()) return locked_;
+  auto query = lock_query(*found);
+  if (auto rows = transaction_.try_step_sql(query.text, query.parameters)) {
+    is_exhausted_ = searches_all && rows->size() >= found->size();
     locked_ = {std::move(query), std::move(*rows)};
+  }
   return locked_;
 }
 
@@ -85,13 +92,14 @@ WriteTargets::Found WriteTargets::returned_by_write() {
   return found;
 }
 
-WriteTargets::Found WriteTargets::replaced_where(const SqlCommand& condition, std::size_t max_rows) {
+std::optional<WriteTargets::Found> WriteTargets::replaced_where(const SqlCommand& condition,
+                                                                const std::string& max_rows) {
   const SqlCommand cursor{"DECLARE quadrille_before NO SCROLL CURSOR FOR SELECT " + key_ + ", tableoid, ctid FROM " +
                               name_ + " WHERE " + condition.text,
                           condition.parameters};
-  Found found;
+  std::optional<Found> found;
   rehearse(session_, [&] {
-    const SqlCommand fetch{"FETCH " + std::to_string(max_rows) + " FROM quadrille_before", {}};
+    const SqlCommand fetch{"FETCH " + max_rows + " FROM quadrille_before", {}};
     const auto answers = session_.run_all({within_step(cursor), within_step(write_), within_step(fetch)});
     found = gone_of(answers.back().to_sql_rows());
   });

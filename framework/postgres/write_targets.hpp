@@ -5,23 +5,26 @@
 namespace quadrille::postgres {
 
 /// Finds and locks the rows of one table that a write replaces, by rehearsing it. An upsert returns their keys. For any
-/// other write, a cursor from before it shows which rows are gone, among those that an index finds for the write's
-/// values. It may miss rows, because it never scans the table.
+/// other write, a cursor from before it shows which rows are gone: first among those that an index finds for the
+/// write's values, and as a last resort among all.
 class WriteTargets {
  public:
   WriteTargets(Transaction& transaction, Session& session, const SqlCommand& write, const std::string& oid);
 
   [[nodiscard]] const std::string& table() const { return table_; }
-  /// Searches until it has found `expected` rows.
-  [[nodiscard]] const LockedRows& lock(std::size_t expected);
+  /// Searches until it has found `expected` rows. With `may_scan`, it searches the whole table if the indexes are not
+  /// enough.
+  [[nodiscard]] const LockedRows& lock(std::size_t expected, bool may_scan);
   /// After the write: how many of the locked rows it has replaced.
   [[nodiscard]] std::int64_t count_replaced();
+  /// No search could lock further rows.
+  [[nodiscard]] bool is_exhausted() const { return is_exhausted_; }
 
  private:
   /// Each row has its key or version, its tableoid and its ctid.
   using Found = std::vector<SqlRow>;
   [[nodiscard]] Found returned_by_write();
-  [[nodiscard]] Found replaced_where(const SqlCommand& condition, std::size_t max_rows);
+  [[nodiscard]] std::optional<Found> replaced_where(const SqlCommand& condition, const std::string& max_rows);
   [[nodiscard]] Found gone_of(const Found& rows);
   [[nodiscard]] SqlCommand lock_query(const Found& rows) const;
 
@@ -37,6 +40,7 @@ class WriteTargets {
   std::vector<std::string> index_conditions_;
 
   LockedRows locked_;
+  bool is_exhausted_ = false;
 };
 
 }  // namespace quadrille::postgres

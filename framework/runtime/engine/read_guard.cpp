@@ -80,7 +80,7 @@ bool ReadGuard::is_worth_a_rerun(const Check& check, const Statement& writer) co
   const auto& verb = writer.effects.shape.verb;
   const auto reads_again = [&](const Query& later) { return later.effects.reads.contains(check.write.table); };
   return !is_pinned_ || (verb != "update" && verb != "delete" &&
-                         (queries_[check.query].committed_rows ||
+                         (queries_[check.query].committed_rows == queries_[check.query].rows ||
                           std::ranges::none_of(std::span(queries_).subspan(check.query + 1), reads_again)));
 }
 

@@ -82,7 +82,8 @@ void ReadGuard::take_snapshot(Transaction& transaction, Query& query) {
 
 std::optional<bool> ReadGuard::is_unchanged(Transaction& transaction, const Query& query) const {
   if (query.snapshot && !transaction.row_locks().has_commits_since(*query.snapshot)) return true;
-  const auto rows = query.committed_rows ? read_committed_(query.settings, query) : std::nullopt;
+  // Different rows depend on the step's own writes, which another connection does not see.
+  const auto rows = query.committed_rows == query.rows ? read_committed_(query.settings, query) : std::nullopt;
   return rows ? std::optional(rows == query.committed_rows) : std::nullopt;
 }
 
@@ -115,11 +116,19 @@ GuardedWrite ReadGuard::guarded(Transaction& transaction, const Writing& writing
   };
   // The write has locked its rows, so another transaction's change of them has committed by now.
   const auto confirm = [this, &transaction, &writing](bool has_searched) {
-    return std::ranges::all_of(writing.open, [&](const Check& check) {
+    std::optional confirmed = true;
+    for (const auto& check : writing.open) {
       const auto& query = queries_[check.query];
       if (has_searched) known_.before_hidden_rows.set(query.text, true);
-      return known_.before_hidden_rows.contains(query.text) && is_unchanged(transaction, query).value_or(false);
-    });
+      const auto holds = known_.before_hidden_rows.contains(query.text) ? is_unchanged(transaction, query) : false;
+      if (holds == false) return holds;
+      if (holds.has_value()) continue;
+      const bool next_run_can_tell =
+          !query.committed_rows && is_portable(query.effects) && !query.effects.shape.locks_rows;
+      if (next_run_can_tell && !is_pinned_ && !terms_.keeps_changing) return std::optional(false);
+      confirmed.reset();
+    }
+    return confirmed;
   };
   GuardedWrite write{{writing.statement.text, writing.statement.parameters}, std::move(send), approve, confirm};
   for (const auto& check : writing.open) {
@@ -137,11 +146,10 @@ bool ReadGuard::may_overwrite(Transaction& transaction, Query& query, const Lock
     return query.has_same_rows(transaction) ||
            (!query.is_comparable() && is_unchanged(transaction, query).value_or(if_unknown));
   };
-  // Nothing is locked, so the write only inserts or has to be confirmed. Another run could only take the same locks.
-  if (targets.query.text.empty())
-    return still_holds(query.precedes_call ||
-                       (!query.early.empty() && !terms_.early.at(query.effects.shape.names).targets.empty()));
-  if (!versions) return still_holds(false);
+  // Without versions or a useful comparison, another run could only take the same locks.
+  const bool is_last_resort =
+      query.precedes_call || (!query.early.empty() && !terms_.early.at(query.effects.shape.names).targets.empty());
+  if (!versions) return still_holds(is_last_resort);
   std::vector<std::string> unseen;
   for (const auto& version : *versions)
     if (!query.versions.contains(version) && !old_versions_.contains(version)) unseen.push_back(version);

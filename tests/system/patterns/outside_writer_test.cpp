@@ -169,6 +169,17 @@ TEST_F(OutsideWriter, ComputedKeyAfterAnotherWriteLosesNoUpdateUnderLoad) {
   EXPECT_EQ(cents_of("bob"), 20);
 }
 
+TEST_F(OutsideWriter, ComputedKeyAfterAQueryOfOwnWritesLosesNoUpdateUnderLoad) {
+  open(std::string(keyed_funds) + "CREATE TABLE picks (account text); GRANT ALL ON picks TO PUBLIC;");
+  expect_no_loss_under_load([](Step& step, int sale) {
+    step.query("INSERT INTO picks VALUES ('ada')");
+    adding_one("SELECT sum(cents) FROM funds JOIN picks USING (account) WHERE account = lower($1)", put_computed_fund,
+               "ADA")(step, sale);
+    step.query("DELETE FROM picks");
+    return true;
+  });
+}
+
 TEST_F(OutsideWriter, ComputedKeyUnderRowSecurityLosesNoUpdateUnderLoad) {
   open(std::string(keyed_funds) + R"(ALTER TABLE funds ENABLE ROW LEVEL SECURITY;
     CREATE POLICY own ON funds USING (account = current_setting('shop.account', true));)");
