@@ -33,7 +33,7 @@ namespace quadrille::postgres {
 namespace {
 
 /// The newest migration of framework/ this program relies on.
-constexpr const char* needed_migration = "framework/0034_correlate.sql";
+constexpr const char* needed_migration = "framework/0036_inbox_upkeep.sql";
 
 constexpr Statement find_migration{"check the schema", "SELECT count(*) FROM quadrille.migrations WHERE name = $1"};
 constexpr Statement tell_time{"read the database time",

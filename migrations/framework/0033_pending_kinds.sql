@@ -78,4 +78,3 @@ CREATE TRIGGER older_insert BEFORE INSERT ON quadrille.waiting
 CREATE TRIGGER older_update BEFORE UPDATE OF reason ON quadrille.waiting
   FOR EACH ROW WHEN (NEW.revision = OLD.revision) EXECUTE FUNCTION quadrille.read_older_pending();
 GRANT EXECUTE ON FUNCTION quadrille.older_header TO quadrille_service;
-UPDATE quadrille.waiting SET reason = reason;

@@ -44,7 +44,7 @@ Job::Description describe_command(const Engine::Context& context, const contract
                   .step = step.name,
                   .trace = trace_id(request.trace_context)},
           .isolate = is_polled || (!step.continues.empty() && request.notice == no),
-          .start_by = is_polled ? Instant::max() : context.clock.steady() + request.patience,
+          .start_by = timer || request.notice != no ? Instant::max() : context.clock.steady() + request.patience,
           .is_notice = request.notice != no};
 }
 

@@ -1,5 +1,6 @@
 #include "runtime/commands/notice_intake.hpp"
 
+#include "core/busy.hpp"
 #include "core/envelope.hpp"
 #include "core/key.hpp"
 #include "core/needs_other_version.hpp"
@@ -58,8 +59,9 @@ std::vector<std::string> NoticeIntake::aggregates_of(std::span<const Notice> not
   std::map<std::string, std::vector<std::string>> unknown;
   for (const auto& notice : notices) {
     const auto& field = notice.step->correlation;
-    if (const auto key =
-            field.empty() ? notice.value : engine_.environment().notice_waits.recent_key(field, notice.value))
+    if (const auto key = field.empty()
+                             ? notice.value
+                             : engine_.environment().notice_waits.recent_key(field, notice.value, context_.clock.now()))
       known[field][notice.value] = *key;
     else
       unknown[field].push_back(notice.value);
@@ -75,7 +77,7 @@ std::vector<std::string> NoticeIntake::aggregates_of(std::span<const Notice> not
 
 bool NoticeIntake::run_now(const WaitingMessage& row, const std::string& key) {
   const auto patience = engine_.settings().tuning.notice_patience;
-  const auto job = std::make_shared<NoticeJob>(*this, NoticeTry{context_, retry_, health_, row}, key, patience);
+  const auto job = std::make_shared<NoticeJob>(*this, NoticeTry{context_, retry_, health_, row}, key);
   if (engine_.may_take_long(*job)) return false;
   auto future = job->result();
   engine_.submit({job});
@@ -117,6 +119,7 @@ std::vector<JobPtr> NoticeIntake::jobs_for(JobSource& poller, std::vector<Waitin
   const auto now = context_.clock.now();
   std::ranges::sort(rows, {}, &WaitingMessage::version);
   std::vector<JobPtr> jobs;
+  std::vector<JobPtr> unclaimed;
   std::vector<NoticeTry> tries;
   std::vector<Notice> readable;
   std::optional<OpenCalls> calls;
@@ -135,16 +138,40 @@ std::vector<JobPtr> NoticeIntake::jobs_for(JobSource& poller, std::vector<Waitin
           {.step = &part.step(row.step), .value = part.key_of(*part.parse(step->input, row.message.payload))});
       tries.push_back(notice);
     } catch (const Error&) {
-      jobs.push_back(std::make_shared<UnclaimedNoticeJob>(poller, notice, current_failure(row.step)));
+      unclaimed.push_back(std::make_shared<UnclaimedNoticeJob>(poller, notice, current_failure(row.step)));
     }
   }
   const auto keys = aggregates_of(readable);
   for (std::size_t i = 0; i < tries.size(); ++i)
     if (keys[i].empty())
-      jobs.push_back(std::make_shared<UnclaimedNoticeJob>(poller, tries[i]));
+      unclaimed.push_back(std::make_shared<UnclaimedNoticeJob>(poller, tries[i]));
     else
       jobs.push_back(std::make_shared<NoticeJob>(poller, tries[i], keys[i]));
+  if (!unclaimed.empty()) record_unclaimed(unclaimed);
   return jobs;
+}
+
+void NoticeIntake::record_unclaimed(std::span<const JobPtr> jobs) try {
+  const auto& name = context_.part.name();
+  RowRequest request;
+  for (const auto& job : jobs) job->request(request);
+  const std::vector<PendingName> names(request.pending.begin(), request.pending.end());
+  const auto transaction = context_.store.begin();
+  transaction->limit_lock_waits(std::chrono::milliseconds(20));
+  Tally tally;
+  JobRows rows{.transaction = *transaction,
+               .speaker = {name, context_.part.fingerprint()},
+               .now = context_.clock.now(),
+               .tally = tally,
+               .gate = Gate(*transaction, name, {}, {}),
+               .pending = transaction->start_batch({.pending = names}).pending};
+  for (const auto& job : jobs) job->record(rows, false);
+  if (!rows.new_notices.empty()) transaction->pending().put_waiting(notice_queue(name), rows.new_notices);
+  context_.publish(transaction->commit());
+  tally.report(context_.instruments.metrics);
+  for (const auto& job : jobs) job->finished();
+} catch (const Busy&) {
+  context_.log.debug("another transaction is changing a notice; the next poll looks again");
 }
 
 }  // namespace quadrille::runtime

@@ -26,6 +26,7 @@ class NoticeIntake final : public JobSource {
   /// False if the notice still has to be stored.
   [[nodiscard]] bool run_now(const WaitingMessage& row, const std::string& key);
   [[nodiscard]] bool store(std::vector<WaitingMessage> rows);
+  void record_unclaimed(std::span<const JobPtr> jobs);
 
   Engine& engine_;
   const Engine::Context& context_ = engine_.context();

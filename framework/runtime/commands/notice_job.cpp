@@ -18,10 +18,9 @@ MessagePtr command_of(const NoticeTry& notice) {
   return part.parse(part.step(notice.message.step).declared->input, notice.message.message.payload);
 }
 
-CommandRequest request_of(const NoticeTry& notice, std::chrono::milliseconds patience) {
+CommandRequest request_of(const NoticeTry& notice) {
   auto request = NoticeTerms(notice.message).request;
   request.notice = notice.is_stored ? CommandRequest::Notice::stored : CommandRequest::Notice::arriving;
-  request.patience = patience;
   return request;
 }
 
@@ -99,10 +98,9 @@ void NoticeTry::report() const {
                    {.step = message.step, .event = message.message_id});
 }
 
-NoticeJob::NoticeJob(JobSource& its_source, const NoticeTry& notice, const std::string& key,
-                     std::chrono::milliseconds patience)
+NoticeJob::NoticeJob(JobSource& its_source, const NoticeTry& notice, const std::string& key)
     : CommandJob(its_source, notice.context, notice.retry, notice.context.part.step(notice.message.step), key,
-                 command_of(notice), request_of(notice, patience)),
+                 command_of(notice), request_of(notice)),
       notice_(notice) {
   notice_.message.aggregate = index_key(key);
 }
@@ -147,23 +145,16 @@ void NoticeJob::finished() {
 }
 
 UnclaimedNoticeJob::UnclaimedNoticeJob(JobSource& its_source, NoticeTry notice, std::optional<Failure> failure)
-    : Job(its_source, {.id = notice.message.message_id, .key = notice.message.message_id, .is_notice = true}),
-      notice_(std::move(notice)) {
-  state.not_admitted = true;
+    : Job(its_source, {.id = notice.message.message_id}), notice_(std::move(notice)) {
   state.failure = std::move(failure);
 }
 
 void UnclaimedNoticeJob::record(JobRows& rows, bool /*admitted*/) {
-  notice_.result = NoticeTry::Result::none;
   const auto& row = rows.find_pending(notice_.name());
   // The event that opens its wait names its aggregate.
   if (!row || row->aggregate != notice_.message.aggregate || !notice_.is_current(rows)) return;
   if (state.failure) return notice_.fail(rows, *this, *state.failure);
   notice_.refuse(rows, *this, {}, {});
-}
-
-void UnclaimedNoticeJob::finished() {
-  if (!state.cancelled) notice_.report();
 }
 
 }  // namespace quadrille::runtime

@@ -34,8 +34,7 @@ struct NoticeTry {
 /// A notice as the command of its step.
 class NoticeJob final : public CommandJob {
  public:
-  NoticeJob(JobSource& its_source, const NoticeTry& notice, const std::string& key,
-            std::chrono::milliseconds patience = {});
+  NoticeJob(JobSource& its_source, const NoticeTry& notice, const std::string& key);
 
   void request(RowRequest& rows) override;
   [[nodiscard]] bool admit(JobRows& rows) override;
@@ -52,7 +51,8 @@ class NoticeJob final : public CommandJob {
   std::promise<NoticeTry::Result> result_;
 };
 
-/// A stored notice that names no known aggregate, or that this version cannot read.
+/// A stored notice that names no known aggregate, or that this version cannot read. It runs no step, so it is recorded
+/// outside the engine: a batch that locked its row could deadlock with one that wakes it.
 class UnclaimedNoticeJob final : public Job {
  public:
   UnclaimedNoticeJob(JobSource& its_source, NoticeTry notice, std::optional<Failure> failure = std::nullopt);
@@ -61,8 +61,7 @@ class UnclaimedNoticeJob final : public Job {
   [[nodiscard]] bool admit(JobRows& /*rows*/) override { return false; }
   void decide(UnitOfWork& /*unit*/) const override {}
   void record(JobRows& rows, bool admitted) override;
-  void finished() override;
-  [[nodiscard]] std::string polled_step() const override { return notice_.message.step; }
+  void finished() override { notice_.report(); }
 
  private:
   NoticeTry notice_;

@@ -301,7 +301,7 @@ void StepTransaction::commit(JobRows& rows, UnitOfWork& unit) {
     reach(&JobSource::Traits::after_commit);
     result_.committed = true;
     resources_->committed();
-    if (all_bound_) environment_.notice_waits.remember(correlations_);
+    if (all_bound_) environment_.notice_waits.remember(correlations_, rows.now);
     result_.tally = std::move(unit.tally());
   }
   for (const auto& mark : adopted_) *mark = true;

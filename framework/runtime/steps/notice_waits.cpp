@@ -4,6 +4,7 @@
 #include "core/envelope.hpp"
 #include "core/key.hpp"
 #include "core/sha256.hpp"
+#include "runtime/steps/folded.hpp"
 
 namespace quadrille::runtime {
 
@@ -31,16 +32,17 @@ void NoticeWaits::add_opened(const Event& event, std::map<StreamName, std::strin
   }
 }
 
-void NoticeWaits::remember(std::span<const SagaRecords::Correlation> correlations) {
+void NoticeWaits::remember(std::span<const SagaRecords::Correlation> correlations, TimePoint now) {
   if (awaiting_.empty()) return;
   const std::scoped_lock lock(mutex_);
-  for (const auto& one : correlations) keys_.put({one.field, one.value}, one.key);
+  for (const auto& one : correlations) keys_.put({one.field, one.value}, {one.key, now + aggregate_lifetime});
 }
 
-std::optional<std::string> NoticeWaits::recent_key(const std::string& field, const std::string& value) const {
+std::optional<std::string> NoticeWaits::recent_key(const std::string& field, const std::string& value,
+                                                   TimePoint now) const {
   const std::scoped_lock lock(mutex_);
   const auto* key = keys_.find({field, value});
-  return key == nullptr ? std::nullopt : std::optional(*key);
+  return key == nullptr || key->second < now ? std::nullopt : std::optional(key->first);
 }
 
 }  // namespace quadrille::runtime

@@ -19,15 +19,17 @@ class NoticeWaits {
 
   /// Adds the streams of the notices that wait for this event, each with the index_key() of the event's aggregate.
   void add_opened(const Event& event, std::map<StreamName, std::string>& streams) const;
-  /// A notice usually follows its event soon, so the last committed values save it a query.
-  void remember(std::span<const SagaRecords::Correlation> correlations);
-  [[nodiscard]] std::optional<std::string> recent_key(const std::string& field, const std::string& value) const;
+  /// A notice usually follows its event soon, so the last committed values save it a query. They expire like cached
+  /// aggregates.
+  void remember(std::span<const SagaRecords::Correlation> correlations, TimePoint now);
+  [[nodiscard]] std::optional<std::string> recent_key(const std::string& field, const std::string& value,
+                                                      TimePoint now) const;
 
  private:
   const Part& part_;
   std::multimap<std::string, const PlannedStep*> awaiting_;  ///< by the event that opens the step's wait
   mutable std::mutex mutex_;
-  Recent<std::pair<std::string, std::string>, std::string> keys_{2'000};
+  Recent<std::pair<std::string, std::string>, std::pair<std::string, TimePoint>> keys_{2'000};
 };
 
 }  // namespace quadrille::runtime

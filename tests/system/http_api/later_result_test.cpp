@@ -174,7 +174,7 @@ TEST_F(LaterResults, NoticeOutlastsKeepWhileAChargeIsOpen) {
   ASSERT_TRUE(reads("SELECT count(*) FROM quadrille.calls", "1"));
   notify("slow", "paid", "", "/brief");
   notify("foreign", "paid", "", "/brief");
-  // No claim is this short, so each of them has been tried after its `keep`.
+  // Each of them has been tried after its `keep`.
   ASSERT_TRUE(
       reads("SELECT count(*) FROM quadrille.waiting WHERE consumer = 'garage/notices' AND due_at > first_failed_at + "
             "interval '1.2 s' AND due_at < now() + interval '10 s'",
@@ -195,6 +195,22 @@ TEST_F(LaterResults, TimerWaitsForANoticeThatADeadInstanceHasClaimed) {
   garage_.rejects_notices = false;
   start(garage_);
   EXPECT_TRUE(records("1", "Charged"));
+}
+
+TEST_F(LaterResults, ASlowNoticeIsStoredAndKeepsItsPlace) {
+  start(garage_);
+  book("1");
+  pqxx::connection rival(database_.owner_url());
+  pqxx::work locking(rival);
+  locking.exec("LOCK TABLE orders");
+  notify("1", "paid");
+  EXPECT_EQ(as_owner("SELECT count(*) FROM quadrille.waiting WHERE kind = 'notice' AND aggregate = '1'"), "1");
+  as_owner("DELETE FROM quadrille.waiting");  // so only the first job can run it
+  as_owner("UPDATE quadrille.deadlines SET due_at = now()");
+  locking.commit();
+  EXPECT_TRUE(records("1", "Charged"));
+  EXPECT_EQ(as_owner("SELECT type FROM quadrille.events WHERE key = '1' AND version = 3"), "hire.Charged");
+  EXPECT_EQ(parked(), "");
 }
 
 TEST_F(LaterResults, AnImmediateResultWakesAnEarlyNotice) {

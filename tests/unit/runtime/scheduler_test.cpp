@@ -1,5 +1,6 @@
 #include "runtime/engine/scheduler.hpp"
 
+#include "memory/memory_store.hpp"
 #include "runtime/common/batch_pace.hpp"
 #include "runtime/config/step_limit_text.hpp"
 #include "runtime/engine/key_guard.hpp"
@@ -142,12 +143,18 @@ TEST(Scheduler, OnlyJobsThatWouldQueueForAConnectionWaitForALargerBatch) {
   EXPECT_TRUE(starts("Notify", {.of_all_steps = true, .of_slow_steps = true}));
 }
 
-TEST(FanOutItem, OvertakesOnlyOtherItemsOfItsFanOutWithOtherKeys) {
-  const auto item = ItemName::of("f 2 account b");
-  EXPECT_EQ(item.key, "account b");
-  EXPECT_TRUE(item.may_overtake(ItemName::of("f 1 account a")));
-  for (const auto* earlier : {"f 2 account a", "f 1 account b", "g 1 account a", ""})
-    EXPECT_FALSE(item.may_overtake(ItemName::of(earlier))) << earlier;
+TEST(Items, OvertakeOnlyOtherItemsOfTheirFanOutWithAnotherKey) {
+  memory::MemoryStore store(system_clock());
+  const auto overtakes = [&](const FanOutItem& item, const char* key) {
+    const auto transaction = store.begin();
+    Gate gate(*transaction, "till", {}, {});
+    EXPECT_TRUE(gate.pass_item({"order", "1"}, 1, {PendingKind::item, "saga", "a", {"seats", 1}}));
+    return gate.pass_item({"order", "1"}, 2, {PendingKind::item, "saga", key, item});
+  };
+  EXPECT_TRUE(overtakes({"seats", 2}, "b"));
+  EXPECT_FALSE(overtakes({"seats", 2}, "a"));
+  EXPECT_FALSE(overtakes({"seats", 1}, "b"));
+  EXPECT_FALSE(overtakes({"meals", 2}, "b"));
 }
 
 TEST(Scheduler, StartsAStepAtItsRate) {

@@ -98,7 +98,9 @@ class Arcade : public World {
       const auto is_before = [&](const auto& times, TimePoint due) { return times.contains(id) && times.at(id) < due; };
       const bool expires = event.source == "desk" && type != "Ordered" && type != "Completed" && type != "Cancelled";
       if (expires && is_before(start_published_at_, events["Ordered"].at(id) + 20s)) overtaken.insert("event");
-      if (type == "Declined" && is_before(paid_at, events["Pending"].at(id) + 6s)) overtaken.insert("notice");
+      if (type == "Declined" && !events["ChargedLate"].contains(id) &&
+          is_before(paid_at, events["Pending"].at(id) + 6s))
+        overtaken.insert("notice");
     }
     if (actors().size() == 3 && actor("machine").store.unpublished() == 0)
       for (const auto& [id, time] : events["Started"]) start_published_at_.try_emplace(id, clock().now());
@@ -174,6 +176,14 @@ TEST(PendingWork, TheUsualNoticeIsHandledBeforeItsAnswer) {
       arcade.actor("till").store.begin()->pending().list(quadrille::runtime::notice_queue("till"), {}, 1).empty());
 }
 
+TEST(PendingWork, ARememberedReferenceExpires) {
+  const Roles roles;
+  quadrille::runtime::NoticeWaits waits(roles.till_role.part, roles.till_role.notice_steps);
+  waits.remember(std::vector<quadrille::SagaRecords::Correlation>{{"charge_id", "ch-1", "1"}}, TimePoint(1h));
+  EXPECT_EQ(waits.recent_key("charge_id", "ch-1", TimePoint(1h + 1s)), "1");
+  EXPECT_FALSE(waits.recent_key("charge_id", "ch-1", TimePoint(1h + 1min))) << "retention may have freed it";
+}
+
 TEST(PendingWork, OrdersThatTimeOutInTheBacklogAreNotChargedAndLaterOnesStart) {
   Roles roles;
   roles.till.pays_at_once = true;
@@ -187,7 +197,8 @@ TEST(PendingWork, OrdersThatTimeOutInTheBacklogAreNotChargedAndLaterOnesStart) {
   arcade.run_for(20s, 250ms);
   EXPECT_GT(arcade.events["Cancelled"].size(), 5U);
   EXPECT_THAT(roles.till.refunds, ::testing::IsEmpty());
-  EXPECT_TRUE(std::ranges::is_sorted(roles.till.charges)) << ::testing::PrintToString(roles.till.charges);
+  EXPECT_TRUE(std::ranges::is_partitioned(roles.till.charges, [](const auto& id) { return id.starts_with("burst"); }))
+      << ::testing::PrintToString(roles.till.charges);
   for (int i = 10; i < 20; ++i) EXPECT_EQ(arcade.events["Completed"].count("later-" + std::to_string(i)), 1U) << i;
 }
 

@@ -78,7 +78,7 @@ std::set<std::string> ReturnedValues::sagas_with_copies(const Database& database
       "steps WHERE saga_id = ANY ($2::text[]) AND at > $1::timestamptz",
       {since, sagas});
   const auto add_if_later = [&](const std::string&, const WaitingMessage& pending) {
-    const auto id = erasure::saga_of(pending);
+    const auto id = pending.saga_id;
     if (pending.first_failed_at > pass.until && returned.sagas.contains(id)) ids.insert(id);
   };
   erasure::for_each_pending(*database.store->begin(), database.participant.name, add_if_later);
