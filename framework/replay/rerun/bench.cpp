@@ -70,6 +70,10 @@ void describe_effects(const Watch& watch, casefile::v1::Run& line) {
     for (auto& text : watch.effects.differences(!watch.unanswerable)) line.add_difference(std::move(text));
   line.set_only_judged_differently(line.difference().empty() && !watch.judged_differently.empty());
   for (const auto& text : watch.judged_differently) line.add_difference(text);
+  // Only a note, because the case files of earlier releases must still pass --strict.
+  if (watch.skipped_judge)
+    line.set_note((line.note().empty() ? "" : line.note() + "; ") +
+                  "the provider's judge did not run, because the recording lacks the response");
   if (watch.trigger_time) line.set_trigger_time_us(watch.trigger_time->time_since_epoch().count());
 }
 

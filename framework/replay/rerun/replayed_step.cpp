@@ -43,10 +43,12 @@ void ReplayedStep::judge_again(Effect& effect) const {
     if (!effect.has_response() && is_answered && earlier->answer() == effect.answer() &&
         std::ranges::equal(earlier->argument(), effect.argument()))
       *effect.mutable_response() = earlier->response();
-  if (call_->has_judge && !effect.response().had_judge() && (is_answered || !effect.answer().empty()))
-    watch_.effects.note_unchecked(std::string("the provider's judge, because the recording lacks the response's ") +
-                                  (effect.has_response() ? "headers" : "status and headers"));
-  if (!effect.has_response()) return;
+  if (!effect.has_response()) {
+    watch_.skipped_judge |= call_->has_judge && (is_answered || !effect.answer().empty());
+    return;
+  }
+  if (call_->has_judge && !effect.response().had_judge())
+    watch_.effects.note_unchecked("the provider's judge, because the recording lacks the response's headers");
   auto response = runtime::response_in(effect);
   auto judged = effect;
   try {

@@ -46,6 +46,7 @@ struct Watch {
   std::vector<const control::v1::Effect*> responses;  ///< the calls of earlier attempts that have one
   std::vector<std::string> judged_differently;        ///< a line for each such response
   std::optional<TimePoint> trigger_time;              ///< if the step has read it
+  bool skipped_judge = false;                         ///< a call has no recorded response
 
   /// Ends the step, which needs `what`. Its result no longer counts, even if it catches the exception.
   void stop(const std::string& what);

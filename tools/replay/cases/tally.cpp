@@ -104,6 +104,7 @@ void Tally::add(const casefile::v1::Case& saga, const Report& report) {
       exercised_[run.step()] = true;
     if (run.verdict() == casefile::v1::NOT_RECORDED) missing.insert(missing_data(run));
     for (const auto& reason : run.unchecked()) ++unchecked_[reason];
+    if (run.verdict() == casefile::v1::SAME && run.has_step_record() && !run.note().empty()) ++notes_[run.note()];
     if (is_finding(run) && changes.insert(change_of(run)).second) count(changes_[change_of(run)], run);
   }
   for (const auto& data : missing) count(missing_[data]);
@@ -146,6 +147,7 @@ std::string Tally::as_text() const {
     text += "not exercised: no recording ran " + step + ", so changes to it are not detected\n";
   for (const auto& [reason, steps] : unchecked_)
     text += "not checked in " + std::to_string(steps) + " steps: " + reason + "\n";
+  for (const auto& [note, steps] : notes_) text += "note on " + std::to_string(steps) + " steps: " + note + "\n";
   for (const auto& [title, groups] : {std::pair{"\nwhat changes:\n", &changes_},
                                       {"\ncould not be checked:\n", &missing_},
                                       {"\ncould not be run:\n", &reasons_}}) {
@@ -176,6 +178,7 @@ std::string Tally::as_json() const {
     json["missing_data"].push_back({{"what", what}, {"sagas", change.sagas}, {"first", change.first}, {"key", change.key}});
   json["not_exercised"] = unexercised();
   json["unchecked"] = unchecked_;
+  if (!notes_.empty()) json["notes"] = notes_;
   json["changes"] = nlohmann::ordered_json::array();
   for (const auto& [what, change] : changes_)
     json["changes"].push_back(

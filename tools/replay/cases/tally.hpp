@@ -58,6 +58,7 @@ class Tally {
   std::map<std::string, Change> changes_;  ///< by their description, and in further lines what differs
   std::map<std::string, Change> reasons_;         ///< why not
   std::map<std::string, std::size_t> unchecked_;  ///< number of steps, by reason
+  std::map<std::string, std::uint64_t> notes_;  ///< of recorded runs that are the same
   std::vector<casefile::v1::Report> differing_;
 };
 
