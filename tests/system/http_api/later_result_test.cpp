@@ -5,6 +5,7 @@
 #include "system/http_api/stall.hpp"
 
 #include <gmock/gmock.h>
+#include <pqxx/pqxx>
 
 namespace hire {
 namespace {
