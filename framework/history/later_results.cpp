@@ -10,16 +10,20 @@ Ruling Rules::judge_finish(const contract::Step& step, const Scope& scope, std::
   const auto& first = *participant_.find_step(step.finishes);
   const auto& id = plans_.at(&first).mark;
   auto ruling = judge_race(step, scope, facts);
+  const Fact* immediate = nullptr;
   for (const auto& fact : facts) {
     if (scope.excludes(fact.scope)) continue;
     const bool is_result = is_by(fact, step) || (is_by(fact, first) && fact.type->name != first.pending);
     const bool is_own_result = is_result && fact.scope.mark(id) == scope.mark(id);
-    if (is_own_result && !fact.type->failure) return {Rule::first_wins, &fact};
+    if (is_own_result && is_by(fact, first)) immediate = &fact;
+    if (is_own_result && !fact.type->failure)
+      return {.forbids = Rule::first_wins, .because = &fact, .immediate = immediate};
     const bool has_started_again = fact.step == &first && fact.mark > scope.mark(id);
     if (has_started_again || (is_own_result && !step.leaves_open(*fact.type))) ruling = {Rule::first_wins, &fact};
   }
-  if (ruling.forbids == Rule::none || step.late.empty()) return ruling;
-  return {.is_late = true};
+  if (ruling.forbids != Rule::none && !step.late.empty()) ruling = {.is_late = true};
+  ruling.immediate = immediate;
+  return ruling;
 }
 
 std::vector<const Fact*> Rules::open_waits(const contract::Step& step, const Scope& scope,

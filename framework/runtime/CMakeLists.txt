@@ -90,6 +90,7 @@ quadrille_library(runtime
     calls/outages.cpp
     calls/provider_gate.cpp
     calls/step_calls.cpp
+    calls/wait_calls.cpp
     steps/edited_retry.cpp
     steps/effect_step.cpp
     steps/event_handler.cpp
@@ -100,6 +101,7 @@ quadrille_library(runtime
     steps/join.cpp
     steps/later_results.cpp
     steps/notice_waits.cpp
+    steps/repeated_notice.cpp
     steps/rounds.cpp
     steps/timer_plan.cpp
     steps/waits.cpp

@@ -2,6 +2,7 @@
 
 #include "core/sql_shape.hpp"
 #include "runtime/steps/effect_step.hpp"
+#include "runtime/steps/step_runner.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -75,7 +76,15 @@ class StepAnswers::NotingStep final : public runtime::EffectStep {
  private:
   void perform(Effect& effect, const std::function<void()>& execute) const override {
     answers_.note_effect(effect.function(), {effect.argument().begin(), effect.argument().end()});
-    execute();
+    auto& runner = static_cast<runtime::StepRunner&>(*step_runner());
+    try {
+      execute();
+    } catch (const SqlError& error) {
+      effect.set_sqlstate(error.sqlstate());
+      runner.note_effect(effect);
+      throw;
+    }
+    runner.note_effect(effect);
   }
 
   std::unique_ptr<Step> answered_;

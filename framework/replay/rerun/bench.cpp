@@ -4,6 +4,7 @@
 #include "replay/rerun/compare.hpp"
 #include "replay/rerun/recorded_outcome.hpp"
 #include "runtime/steps/effect_step.hpp"
+#include "runtime/steps/step_recorder.hpp"
 
 #include <algorithm>
 #include <span>
@@ -48,7 +49,12 @@ Watch watch_for(const runtime::Part& part, const Plan& plan, const PlannedRun& p
       if (item.run && item.run->record != nullptr && item.run->step->index == planned.step->index)
         for (const auto& effect : item.run->record->effect())
           if (effect.function() == "outside") watch.other_calls.push_back(&effect);
-  for (const auto* attempt : planned.failed_attempts)
+  auto attempts = planned.failed_attempts;
+  // The runs of one wait share their answers.
+  for (const auto& item : plan.items)
+    if (item.run && item.run->record != nullptr && !planned.step->declared->finishes.empty())
+      attempts.push_back(item.run->record);
+  for (const auto* attempt : attempts)
     for (const auto& effect : attempt->effect())
       if (effect.has_response() && effect.exception() == control::v1::Effect::NONE) watch.responses.push_back(&effect);
   watch.had_event_to_undo = std::ranges::any_of(plan.items, [&](const Item& item) {
@@ -99,6 +105,7 @@ Did Bench::run(const PlannedRun& planned, Watch watch, TimePoint at, Keep keep) 
     if (!did.said.empty())
       for (const auto& timer : runtime::timer_effects(part_, *planned.step))
         did.watch.effects.match(did.watch.performed.emplace_back(timer));
+    if (unit.tally().runs.back()->is_discarded) keep = Keep::never;
     did.timer_changes = unit.timers().changes;
   } catch (const Error& error) {
     did.error = error.what();

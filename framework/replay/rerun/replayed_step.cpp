@@ -114,7 +114,7 @@ void ReplayedStep::run_changed_query(const Effect& query, const Effect* recorded
 const ReplayedStep::Effect* ReplayedStep::answer_sql(const Effect& sql, const Effect* recorded,
                                                      const Execute& execute) const {
   const auto& statement = sql.argument(0);
-  if (runner().only_compares() && !shape_of(statement).only_reads()) return nullptr;
+  if (runner().only_compares() && !asks_for_rows(statement)) return nullptr;
   const bool is_query = asks_for_rows(statement) || (recorded != nullptr && !recorded->row().empty());
   if (recorded != nullptr)
     for (const auto& earlier : watch_.record->effect()) {
@@ -178,6 +178,7 @@ void ReplayedStep::perform(Effect& effect, const Execute& execute) const {
     if (is_call && call_->interpret) judge_again(effect);
   }
   performed = effect;
+  runner().note_effect(effect);
   // Without an answer, the step derives it from its recorded outcome.
   performed.set_redacted_result(is_call && answer == nullptr && !std::exchange(watch_.has_made_up_answer, false));
   if (effect.exception() != Effect::NONE) throw_recorded(effect);

@@ -49,6 +49,11 @@ class StepCalls {
   [[nodiscard]] bool is_resend() const { return is_resend_; }
   /// Runs `function`, whose calls are harmless whether they arrive or not. None of them is listed for an operator.
   void without_obligation(const std::function<void()>& function);
+  /// The stored calls of the saga on this aggregate, without those of the running job.
+  [[nodiscard]] std::vector<CallRecord> of_other_jobs() const;
+  /// Gives `call` the answer of the first equal call in `made`, and removes that. False if there is none.
+  [[nodiscard]] static bool take_answer(std::vector<CallRecord>& made, detail::OutsideCall& call);
+
   void step_returned() const;
   /// Called while the step's exception is handled. `by_effect`: a function of Step has thrown it.
   void step_threw(bool by_effect);

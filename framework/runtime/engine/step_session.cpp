@@ -147,6 +147,23 @@ std::int64_t StepSession::change(ResourceUse resource) {
   return std::get<ResourceUse>(result_.deferred.changes.emplace_back(std::move(resource))).result;
 }
 
+void StepSession::begin_tentative() {
+  has_earlier_changes_ = is_open_ || !result_.deferred.changes.empty();
+  if (!has_earlier_changes_) return;
+  StepDatabase::begin_tentative();
+  reads_.note_control(SqlControl::savepoint, false);
+}
+
+void StepSession::discard_changes() {
+  if (!is_open_ && result_.deferred.changes.empty()) return;
+  reads_.note_control(SqlControl::rollback_to, !has_earlier_changes_);
+  if (has_earlier_changes_) return StepDatabase::discard_changes();
+  guarded([this] { result_.own.reset(); });
+  result_.deferred.changes.clear();
+  is_open_ = has_deferred_sql_ = step_has_ended_ = false;
+  may_defer_ = false;  // the predicted balances still include the discarded uses
+}
+
 void StepSession::log(std::function<void()> write_line) {
   std::unique_lock lock(mutex_);
   if (holds_log_ && result_.log.size() < environment_.tuning.max_held_log_lines)

@@ -46,6 +46,8 @@ class StepSession final : public StepDatabase {
   void use(const std::function<void(Transaction&)>& operation) override;
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override;
   void end_sql() override;
+  void begin_tentative() override;
+  void discard_changes() override;
   std::int64_t change(ResourceUse resource) override;
   void read(const std::function<void(Transaction&)>& operation) override;
   void write(const std::function<void(Transaction&)>& operation) override {
@@ -112,7 +114,8 @@ class StepSession final : public StepDatabase {
   bool has_slow_query_ = false;
   bool is_contained_ = true;
   bool is_open_ = false;
-  bool step_has_ended_ = false;  ///< and the transaction does not know that yet
+  bool has_earlier_changes_ = false;  ///< which discard_changes() keeps
+  bool step_has_ended_ = false;       ///< and the transaction does not know that yet
   bool holds_log_ = true;
   Result result_;
   std::exception_ptr crash_;

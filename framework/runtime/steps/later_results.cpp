@@ -4,28 +4,11 @@
 #include "runtime/steps/personal_text.hpp"
 #include "runtime/steps/step_runner.hpp"
 
-#include <google/protobuf/util/message_differencer.h>
-
 #include <algorithm>
+#include <iterator>
 
 namespace quadrille::runtime {
 namespace {
-
-/// The event itself, or the success that the step's late event holds.
-const google::protobuf::Message& success_in(const contract::Step& step, const google::protobuf::Message& event) {
-  if (event.GetTypeName() != step.late) return event;
-  return event.GetReflection()->GetMessage(event, event.GetDescriptor()->FindFieldByName("result"));
-}
-
-/// No field that both have set differs. A success that came at once often has other fields than that of its notice.
-bool are_consistent(const Part& part, const google::protobuf::Message& one, const google::protobuf::Message& other) {
-  const std::string type(one.GetTypeName());
-  if (type != other.GetTypeName()) return false;
-  // Parsing two messages in a row merges them, and the second one wins.
-  return google::protobuf::util::MessageDifferencer::Equals(
-      *part.parse(type, one.SerializeAsString() + other.SerializeAsString()),
-      *part.parse(type, other.SerializeAsString() + one.SerializeAsString()));
-}
 
 /// `outcome` is an event, or a message that holds events.
 bool ends_wait(const Part& part, const google::protobuf::Message& outcome, const contract::Step& finisher) {
@@ -41,19 +24,52 @@ bool ends_wait(const Part& part, const google::protobuf::Message& outcome, const
 
 }  // namespace
 
-std::string StepRunner::objection_to(const Message& outcome) const {
-  if (has_nothing_new_) return {};
-  const auto& event = detail::unwrapped(outcome);
-  const auto* type = run_.part.model().find_event(std::string(event.GetTypeName()));
-  if (type == nullptr) return "it brings no event";
-  const auto* earlier = admission_.ruling().because;
-  const auto brings = "it brings " + type->short_name;
-  if (earlier == nullptr || earlier->type->failure || std::ranges::count(run_.step.emits(), earlier->type->name) == 0)
-    return type->failure ? "" : brings + " after its wait has ended";
-  if (type->failure) return brings + " after " + earlier->type->short_name;
-  const auto recorded = run_.part.parse(earlier->type->name, earlier->payload);
-  if (are_consistent(run_.part, success_in(run_.step, *recorded), success_in(run_.step, event))) return {};
-  return brings + " with other values than the recorded " + earlier->type->short_name;
+MessagePtr StepRunner::run_after_wait(const Message& notice, const std::function<MessagePtr()>& code) {
+  const auto discard = [this] {
+    run_.database.discard_changes();
+    is_discarded_ = true;
+    return nullptr;
+  };
+  run_.database.begin_tentative();
+  if (!admission_.ruling().is_late) {
+    objection_ = compare(notice, code);
+    return discard();
+  }
+  try {
+    auto outcome = code();
+    if (has_nothing_new_) return outcome;
+    if (auto late = as_late(std::move(outcome))) return late;
+  } catch (const SqlError&) {
+    // A repeated failure may meet the rows of the first one. A success must not be lost in that way.
+    discard();
+    if (!compare(notice, code).empty()) throw;
+  }
+  return discard();
+}
+
+std::string StepRunner::compare(const Message& notice, const std::function<MessagePtr()>& code) {
+  auto& repeated = repeated_.emplace(run_.part, run_.step, notice, admission_.ruling().because);
+  earlier_calls_.reset();
+  try {
+    const auto outcome = code();
+    return has_nothing_new_ ? "" : repeated.objection_to(detail::unwrapped(*outcome));
+  } catch (const std::exception&) {
+    if (!repeated.explains_failure()) throw;
+    return repeated.objection_by_fields();
+  }
+}
+
+bool StepRunner::answer_from_earlier_run(detail::OutsideCall& call) {
+  if (!earlier_calls_) {
+    const auto* immediate = admission_.ruling().immediate;
+    earlier_calls_ = calls_.of_other_jobs();
+    if (only_compares()) std::ranges::copy(run_.journal.calls.records, std::back_inserter(*earlier_calls_));
+    std::erase_if(*earlier_calls_, [&](const CallRecord& made) {
+      if (made.step == run_.step.name) return made.cause_id != run_.cause.id;
+      return immediate == nullptr || made.step != run_.step.finishes || made.cause_id != immediate->cause_id;
+    });
+  }
+  return StepCalls::take_answer(*earlier_calls_, call);
 }
 
 MessagePtr StepRunner::as_late(MessagePtr outcome) const {

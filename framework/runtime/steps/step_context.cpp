@@ -64,7 +64,6 @@ bool StepContext::hold(std::string_view resource, std::int64_t amount) {
 }
 
 std::int64_t StepContext::use_resource(Use kind, std::string_view resource, std::int64_t amount) const {
-  if (runner_.only_compares()) return kind == Use::place ? ResourceUse::placed : std::int64_t{kind == Use::add ? 1 : 0};
   return database().change({kind, std::string(resource), kind == Use::add ? "" : saga_id_, amount,
                             kind == Use::place ? hold_expiry() : TimePoint{}});
 }
@@ -173,12 +172,13 @@ void StepContext::set_timer(std::string_view timer_step, std::optional<std::chro
 }
 
 std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<const std::string> parameters) {
-  if (runner_.only_compares() && !shape_of(statement).only_reads()) return {};
   uses_sql_ = true;
   std::vector<Row> rows;
   try {
     rows = database().sql(statement, parameters);
   } catch (const SqlError&) {
+    // A deferred write of such a run is never sent, so no other write without a result may end it either.
+    if (runner_.only_compares() && !asks_for_rows(statement)) return rows;
     runner_.calls().unreversed().note_denial();
     throw;
   }

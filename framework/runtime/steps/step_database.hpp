@@ -23,6 +23,20 @@ class StepDatabase {
   virtual void end_sql() {
     use([](Transaction& transaction) { transaction.end_step_sql(); });
   }
+  /// Marks the point to which discard_changes() goes back.
+  virtual void begin_tentative() {
+    use([](Transaction& transaction) {
+      transaction.end_step_sql();
+      transaction.savepoint();
+    });
+  }
+  /// Undoes the statements and the uses of resources since then.
+  virtual void discard_changes() {
+    use([](Transaction& transaction) {
+      transaction.end_step_sql();
+      transaction.roll_back_to_savepoint();
+    });
+  }
   virtual std::int64_t change(ResourceUse resource) {
     use([&](Transaction& transaction) { resource.result = resource.apply_to(transaction.quantities()); });
     return resource.result;

@@ -3,6 +3,7 @@
 #include "core/redact.hpp"
 #include "ports/history_store.hpp"
 #include "quadrille/error.hpp"
+#include "runtime/steps/step_runner.hpp"
 #include "runtime/steps/supervision.hpp"
 
 #include <algorithm>
@@ -87,6 +88,7 @@ void StepRecorder::perform(Effect& effect, const std::function<void()>& execute)
   }
   in_effect_ = false;
   last_error_ = exception;
+  static_cast<StepRunner*>(step_runner())->note_effect(effect);
   after_call_ = effect.function() == "outside" || effect.function() == "idempotency_key";
   append(effect);
   if (exception) std::rethrow_exception(exception);

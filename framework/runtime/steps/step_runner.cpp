@@ -37,14 +37,13 @@ bool lets_clients_cancel(const google::protobuf::FileDescriptor& contract) {
 
 MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigger, Step& step,
                            const detail::StepCode& code) {
-  auto outcome = run_code(entry, trigger, step, code);
-  if (!has_nothing_new_) withdraw_pending(code, outcome.get());
-  if (only_compares_)
-    objection_ = objection_to(*outcome);
-  else if (!admission_.ruling().is_late)
+  const auto run_step = [&] { return run_code(entry, trigger, step, code); };
+  const bool is_wait_over = !step_of(entry).finishes.empty() &&
+                            (admission_.verdict() == StepAdmission::Verdict::forbidden || admission_.ruling().is_late);
+  if (auto outcome = is_wait_over ? run_after_wait(trigger, run_step) : run_step()) {
+    if (!has_nothing_new_) withdraw_pending(code, outcome.get());
     return outcome;
-  else if (auto late = as_late(std::move(outcome)))
-    return late;
+  }
   static_cast<void>(step.already_recorded());
   return MessagePtr(entry.outcome->New());
 }
@@ -72,8 +71,7 @@ MessagePtr StepRunner::run_code(const detail::StepEntry& entry, const Message& t
   if (!run_.part.steps_obey_rules() && &declared == &run_.step) run_.part.step(declared.name).has_asked_rules = true;
   admission_.note_trigger(trigger);
   const auto verdict = admission_.verdict();
-  only_compares_ = verdict == StepAdmission::Verdict::forbidden && !declared.finishes.empty();
-  if (verdict == StepAdmission::Verdict::forbidden && !only_compares_) {
+  if (verdict == StepAdmission::Verdict::forbidden && !only_compares()) {
     objection_ = admission_.ruling().because == nullptr ? "a rival had decided first" : admission_.ruling().reason();
     auto refusal = repeated_refusal(declared, admission_.ruling(), entry);
     return refusal ? std::move(refusal) : skip();
@@ -174,6 +172,10 @@ void StepRunner::before_call() {
   if (older_) older_->before_call();
 }
 
+void StepRunner::note_effect(const control::v1::Effect& effect) {
+  if (repeated_) repeated_->note(effect);
+}
+
 void StepRunner::log(detail::LogLevel level, std::string_view text) const {
   static constexpr std::array levels{telemetry::Level::debug, telemetry::Level::info, telemetry::Level::warn,
                                      telemetry::Level::error};
@@ -189,10 +191,12 @@ void StepRunner::log(detail::LogLevel level, std::string_view text) const {
 
 void StepRunner::send(detail::OutsideCall& call) {
   if (call.older) return call.older(&older());
-  if (only_compares_ && !call.is_read)
+  if (!call.is_read && (only_compares() || admission_.ruling().is_late) && answer_from_earlier_run(call)) return;
+  if (only_compares() && !call.is_read)
     throw Error(Disposition::park,
-                "step " + run_.step.name + " would make a call although " + admission_.ruling().reason() +
-                    "; let it take its state, and return step.already_recorded() for a repeated notice",
+                "step " + run_.step.name +
+                    " would make a call after its wait has ended, and no earlier run has made that call; let it take "
+                    "its state, and return step.already_recorded() for a repeated notice",
                 ReasonClass::contract);
   calls_.prepare(call.answer_type);
   if (call.is_read) run_.database.defer_nothing();
@@ -213,7 +217,7 @@ OlderRun& StepRunner::older_run() {
 StepDatabase& StepRunner::database() {
   if (calls_.is_within_call()) run_.database.defer_nothing();
   // Only the older signature runs although a rule forbids it.
-  return older_ || (admission_.is_forbidden() && !only_compares_) ? older_run().database() : run_.database;
+  return older_ || (admission_.is_forbidden() && !only_compares()) ? older_run().database() : run_.database;
 }
 
 void StepRunner::step_returned() {

@@ -2,6 +2,7 @@
 
 #include "quadrille/step.hpp"
 #include "runtime/calls/step_calls.hpp"
+#include "runtime/steps/repeated_notice.hpp"
 #include "runtime/steps/step_admission.hpp"
 
 namespace quadrille::runtime {
@@ -41,8 +42,12 @@ class StepRunner final : public detail::Runner {
   void note_no_code() override { has_code_ = false; }
   void note_nothing_new() { has_nothing_new_ = true; }
   /// The step finishes another one, and may record nothing more. Its code runs only to show whether its command
-  /// contradicts the recorded result, and must change nothing.
-  [[nodiscard]] bool only_compares() const { return only_compares_; }
+  /// contradicts the recorded result.
+  [[nodiscard]] bool only_compares() const { return repeated_.has_value(); }
+  /// The step's event is not recorded, and its changes have been undone.
+  [[nodiscard]] bool is_discarded() const { return is_discarded_; }
+  /// Follows each effect of the step, also in a replay.
+  void note_effect(const control::v1::Effect& effect);
   /// Why the rules have kept the step from taking its input, as a clause. Empty if the step itself has decided.
   [[nodiscard]] const std::string& objection() const { return objection_; }
 
@@ -77,9 +82,13 @@ class StepRunner final : public detail::Runner {
   [[nodiscard]] const contract::Step& step_of(const detail::StepEntry& entry) const;
   [[nodiscard]] MessagePtr run_code(const detail::StepEntry& entry, const Message& trigger, Step& step,
                                     const detail::StepCode& code);
-  // These four are in later_results.cpp.
-  /// The objection to an outcome after only_compares(). Empty if that outcome brings nothing new.
-  [[nodiscard]] std::string objection_to(const Message& outcome) const;
+  // later_results.cpp
+  /// Runs a step that finishes another one, although the wait is over. Null if nothing of that run remains.
+  [[nodiscard]] MessagePtr run_after_wait(const Message& notice, const std::function<MessagePtr()>& code);
+  /// Runs the step under only_compares(). Returns the objection to its notice.
+  [[nodiscard]] std::string compare(const Message& notice, const std::function<MessagePtr()>& code);
+  /// False if no earlier run of the same wait has made this call.
+  [[nodiscard]] bool answer_from_earlier_run(detail::OutsideCall& call);
   /// Turns a success into the step's late event. Null for any other outcome.
   [[nodiscard]] MessagePtr as_late(MessagePtr outcome) const;
   /// A compensation does that first. A rival of the waiting step does it afterwards, if its `outcome` ends the wait.
@@ -95,7 +104,9 @@ class StepRunner final : public detail::Runner {
   std::optional<std::size_t> undone_index_;
   bool has_code_ = true;
   bool has_nothing_new_ = false;
-  bool only_compares_ = false;
+  bool is_discarded_ = false;
+  std::optional<RepeatedNotice> repeated_;
+  std::optional<std::vector<CallRecord>> earlier_calls_;  ///< that this run has not repeated yet
   std::string objection_;
 };
 

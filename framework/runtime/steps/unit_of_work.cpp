@@ -211,9 +211,10 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
     std::vector<google::protobuf::Message*> events;
     if (!context.nothing_new()) events = part_.events_of(step, *outcome);
     tally_.runs.back()->objection = runner.objection();
+    tally_.runs.back()->is_discarded = runner.is_discarded();
     const auto objection = runner.review(events);
     if (objection.empty()) {
-      result.recorded = conclude(step, events, cause, context);
+      if (!runner.is_discarded()) result.recorded = conclude(step, events, cause, context);
     } else {
       static_cast<void>(recorder.already_recorded());
       tally_.warnings.push_back({objection, {.saga = cause.saga_id, .step = running_step_, .event = cause.id}});

@@ -1,0 +1,39 @@
+#pragma once
+
+#include "history/rules.hpp"
+#include "quadrille/control/v1/history.pb.h"
+#include "runtime/steps/part.hpp"
+
+#include <string>
+
+namespace quadrille::runtime {
+
+/// Tells whether a notice repeats the recorded result of its wait, or contradicts it. The notice's step runs for that
+/// purpose, and may meet the rows and resources that the first result has left.
+class RepeatedNotice {
+ public:
+  using Message = google::protobuf::Message;
+
+  /// `earlier` is the event that has ended the wait, if that is known. All arguments outlive this object.
+  RepeatedNotice(const Part& part, const contract::Step& step, const Message& notice, const history::Fact* earlier);
+
+  void note(const control::v1::Effect& effect);
+  /// The run may have failed only because the recorded success has done the same before.
+  [[nodiscard]] bool explains_failure() const { return recorded_ && was_denied_; }
+
+  // An objection is a clause, and is empty for a repetition.
+  [[nodiscard]] std::string objection_to(const Message& event) const;
+  /// Compares the notice itself with the recorded success. Needs explains_failure().
+  [[nodiscard]] std::string objection_by_fields() const;
+
+ private:
+  const Part& part_;
+  const contract::Step& step_;
+  const Message& notice_;
+  const history::Fact* earlier_;
+  MessagePtr recorded_;      ///< null unless `earlier_` is a success of the step
+  bool has_read_ = false;    ///< the database has given the run a value, such as a new invoice number
+  bool was_denied_ = false;  ///< a statement was rejected or has found no row to change, or a resource was not free
+};
+
+}  // namespace quadrille::runtime
