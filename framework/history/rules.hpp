@@ -25,6 +25,7 @@ struct Fact {
   std::string cause_id{};
   std::uint64_t version = 0;
   std::string payload{};  ///< only if Rules::needs_payload()
+  std::string id{};       ///< only of a pending event
 };
 
 enum class Rule : std::uint8_t { none, first_wins, not_after_compensation, undoes_once, ends_once, stopped };

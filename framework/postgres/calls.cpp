@@ -37,6 +37,7 @@ namespace {
   "rejections = excluded.rejections, stage = excluded.stage, handed_over = excluded.handed_over, "                 \
   "command_hash = excluded.command_hash, command = excluded.command, started_at = excluded.started_at, "           \
   "first_sent_at = excluded.first_sent_at, step_time = excluded.step_time, answer_type = excluded.answer_type, "   \
+  "step = excluded.step, "                                                                                         \
   "thrown = excluded.thrown, expires_at = excluded.expires_at WHERE c.identity = excluded.identity AND "
 
 constexpr Statement start_calls{"start calls", UPSERT_CALLS

@@ -18,7 +18,7 @@ bool can_refuse(Step& step) {
   if (runner == nullptr) return true;
   const auto& declared = runner->context().step;
   const auto has_choice = [](const contract::OutcomeGroup& group) { return group.exclusive; };
-  return declared.kind != v1::COMPENSATION &&
+  return declared.kind != v1::COMPENSATION && !runner->is_withdrawing() &&
          (declared.start == contract::Start::command || std::ranges::any_of(declared.outcomes, has_choice));
 }
 

@@ -105,6 +105,7 @@ quadrille_library(runtime
     steps/rounds.cpp
     steps/timer_plan.cpp
     steps/waits.cpp
+    steps/withdrawals.cpp
     steps/patience.cpp
     steps/personal_text.cpp
     steps/side_rows.cpp

@@ -4,6 +4,7 @@
 #include "core/time_text.hpp"
 #include "core/timestamp.hpp"
 #include "core/utf8.hpp"
+#include "core/withdrawal.hpp"
 #include "history/generated_steps.hpp"
 
 #include <algorithm>
@@ -114,8 +115,14 @@ std::string debt_sentences(const Graph& graph, const std::vector<Standing>& part
     else
       text += " A late " + short_name(step.emits().front()) + " was undone.";
   }
+  const auto withdraws = [](const auto& one) { return is_withdrawal(one.step()); };
+  const bool owes_withdrawal = std::ranges::any_of(saga.located, [&](const auto& answer) {
+    return std::ranges::any_of(answer.located().deadline(), withdraws) ||
+           std::ranges::any_of(answer.located().call(), withdraws);
+  });
+  if (owes_withdrawal) text += " A withdrawal has not succeeded.";
   if (!owed.empty()) return text + " Still owes " + written_names(graph, owed) + ".";
-  return text + (parts.back().state == history::State::cancelled ? " Nothing is owed." : "");
+  return text + (parts.back().state == history::State::cancelled && !owes_withdrawal ? " Nothing is owed." : "");
 }
 
 }  // namespace

@@ -251,7 +251,7 @@ class AsRecorded {
 
   Line begin_line(const PlannedRun& run, const std::vector<Event>& recorded) {
     auto& line = lines_.emplace_back();
-    line.set_step(run.step->declared->name);
+    line.set_step(run.name());
     line.set_key(run.cause.key);
     line.set_start(run.start);
     line.set_cause_id(run.start == Run::COMMAND ? "" : run.heard.id);

@@ -40,8 +40,7 @@ Watch watch_for(const runtime::Part& part, const Plan& plan, const PlannedRun& p
   watch.record = planned.record;
   watch.compares_effects = planned.record != nullptr || planned.is_new;
   watch.outcome_recorded = !recorded.empty() || watch.compares_effects;
-  watch.run =
-      planned.step->declared->name + ":" + (planned.start == casefile::v1::Run::COMMAND ? "" : planned.heard.id);
+  watch.run = planned.name() + ":" + (planned.start == casefile::v1::Run::COMMAND ? "" : planned.heard.id);
   if (planned.record != nullptr) watch.effects = EffectComparison(*planned.record);
   // Another trigger of the step may win now, and make the calls that the recorded winner made.
   if (!watch.effects.has_effects())
@@ -52,7 +51,8 @@ Watch watch_for(const runtime::Part& part, const Plan& plan, const PlannedRun& p
   auto attempts = planned.failed_attempts;
   // The runs of one wait share their answers.
   for (const auto& item : plan.items)
-    if (item.run && item.run->record != nullptr && !planned.step->declared->finishes.empty())
+    if (item.run && item.run->record != nullptr &&
+        (!planned.step->declared->finishes.empty() || planned.cause.withdraws))
       attempts.push_back(item.run->record);
   for (const auto* attempt : attempts)
     for (const auto& effect : attempt->effect())

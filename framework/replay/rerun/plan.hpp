@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/event.hpp"
+#include "core/withdrawal.hpp"
 #include "quadrille/casefile/v1/case.pb.h"
 #include "quadrille/casefile/v1/report.pb.h"
 #include "runtime/steps/part.hpp"
@@ -34,6 +35,11 @@ struct PlannedRun {
   /// A notice without an event is usually a repeated one, whose record lists writes that were discarded.
   [[nodiscard]] bool may_be_repeated_notice() const {
     return record != nullptr && record->event_id().empty() && !step->declared->finishes.empty();
+  }
+
+  /// As in its step record.
+  [[nodiscard]] std::string name() const {
+    return cause.withdraws ? withdrawal_of(step->declared->name) : step->declared->name;
   }
 };
 

@@ -35,7 +35,7 @@ class ReplayedStep final : public runtime::EffectStep {
   void run_changed_query(const Effect& query, const Effect* recorded, const Execute& execute) const;
   /// Replaces the recorded result if the program's judge or options now give its response another meaning.
   void judge_again(Effect& effect) const;
-  [[nodiscard]] const runtime::StepRunner& runner() const { return static_cast<runtime::StepRunner&>(*step_runner()); }
+  [[nodiscard]] runtime::StepRunner& runner() const { return static_cast<runtime::StepRunner&>(*step_runner()); }
   [[nodiscard]] bool has_result(const Effect* recorded) const;
 
   Watch& watch_;

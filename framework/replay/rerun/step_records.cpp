@@ -14,7 +14,7 @@ using control::v1::StepRecord;
 
 /// In a variation, a run can have other events than its record has.
 bool is_record_of(const StepRecord& record, const Item& item, bool is_varied) {
-  if (!item.run || item.run->step->declared->name != record.step()) return false;
+  if (!item.run || item.run->name() != record.step()) return false;
   const auto& ids = record.event_id();
   const bool same_trigger = record.cause_id() == item.run->cause.id && record.key() == item.run->cause.key;
   if (is_varied && item.run->start != casefile::v1::Run::COMMAND) return same_trigger;
@@ -23,7 +23,7 @@ bool is_record_of(const StepRecord& record, const Item& item, bool is_varied) {
 }
 
 bool has_same_trigger(const StepRecord& record, const Item& item) {
-  return item.run && item.run->step->declared->name == record.step() && item.run->cause.id == record.cause_id();
+  return item.run && item.run->name() == record.step() && item.run->cause.id == record.cause_id();
 }
 
 /// Adds the run of a timer or command behind the events that its step saw. Null if the case lacks its cause.
@@ -32,12 +32,13 @@ PlannedRun* add_run(const runtime::Part& part, const StepRecord& record, Plan& p
   auto place = plan.items.begin();
   for (std::uint64_t version = 0; place != plan.items.end(); ++place) {
     for (const auto& event : place->recorded) version += event.stream.key == record.key() ? 1U : 0U;
-    if (run && (version > record.version() || !record.has_command())) break;
+    if (run && (version > record.version() || (!record.has_command() && !is_withdrawal(record.step())))) break;
     const auto cause = std::ranges::find(place->recorded, record.cause_id(), &Event::id);
-    if (cause != place->recorded.end()) run = timer_run(part.step(record.step()), *cause);
+    if (cause != place->recorded.end()) run = timer_run(part.step(declared_step(record.step())), *cause);
   }
   if (!run) return nullptr;
   run->cause.key = record.key();
+  run->cause.withdraws = is_withdrawal(record.step());
   run->at = std::prev(place)->at;
   if (record.has_command()) {
     run->start = casefile::v1::Run::COMMAND;
@@ -66,17 +67,18 @@ void attach_record(const StepRecord& record, int index, PlannedRun& run) {
 /// Gives a record its run, and adds that run if no event shows it. Returns why that is impossible, if so.
 std::string place_record(const runtime::Part& part, const casefile::v1::Header& header, int index, Plan& plan) {
   const auto& record = header.step_record(index);
-  const auto* step = part.declared().find_step(record.step());
+  const auto* step = part.declared().find_step(declared_step(record.step()));
   if (step == nullptr && record.event_id().empty() && record.error().empty() && !record.effect().empty())
     plan.could_not =
         "the program has no step " + record.step() + ", which called " + casefile::call_text(record.effect(0));
   if (step == nullptr) return "the program has no such step";
   const bool is_planned = std::ranges::any_of(plan.items, std::bind_front(has_same_trigger, std::cref(record)));
+  const auto start = is_withdrawal(record.step()) ? contract::Start::timer : step->start;
   // Several commands can continue one event, so each has a run of its own.
-  if (record.event_id().empty() && (step->start == contract::Start::command || !is_planned)) {
-    if (step->start == contract::Start::command && !record.has_command())
+  if (record.event_id().empty() && (start == contract::Start::command || !is_planned)) {
+    if (start == contract::Start::command && !record.has_command())
       return "the recording lacks its command; an export needs --with-personal-data";
-    auto* run = record.has_command() || step->start == contract::Start::timer ? add_run(part, record, plan) : nullptr;
+    auto* run = record.has_command() || start == contract::Start::timer ? add_run(part, record, plan) : nullptr;
     if (run != nullptr) attach_record(record, index, *run);
     // A running saga may have gone on since its events were read.
     const bool is_newer = TimePoint(std::chrono::microseconds(record.time_us())) > plan.end && !plan.ended;

@@ -2,8 +2,10 @@
 
 #include "core/key.hpp"
 #include "core/percent_encoding.hpp"
+#include "core/withdrawal.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 namespace quadrille::runtime {
 namespace {
@@ -182,6 +184,14 @@ CallsByName CallJournal::conclude(TimePoint now) {
         undecided.contains(i) || lost.contains(i) || (call.is_open() && call.is_confirmed() && !reached.contains(i)))
       abandon(call, now);
   close_attempt(calls.records, true, now);
+  for (const auto& [timer, indexes, is_retried] : std::exchange(withdrawals, {}))
+    for (std::uint32_t position = 0; const auto index : indexes) {
+      auto& call = calls.records[index];
+      std::tie(call.step, call.job, call.cause_id) = std::tie(timer.step, timer.id, timer.causation_id);
+      call.position = ++position;
+      call.command_hash.clear();
+      if (is_retried) call.stage = CallRecord::Stage::pending;
+    }
   for (auto& call : std::exchange(calls.records, {})) all[{call.saga_id, call.name}] = call;
   reached = unsaved = undecided = lost = left_out = {};
   return all;
@@ -214,13 +224,16 @@ AwaitsCall::AwaitsCall(const CallRecord& call, TimePoint now)
           std::chrono::milliseconds(200), std::chrono::seconds(30))) {}
 
 bool may_hold_up(const Part& part, const CallRecord& call) {
+  if (is_withdrawal(call.step)) return false;
   return call.is_open() || (call.is_pending() && call.stands() && part.steps_obey_rules());
 }
 
 const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> calls, const std::string& job,
                                   const std::string& saga_id, const std::set<std::string>& aggregates,
                                   const std::set<std::string>& steps, TimePoint now) {
-  const auto is_own_and_open = [&](const CallRecord& call) { return call.is_open() && call.job == job; };
+  const auto is_own_and_open = [&](const CallRecord& call) {
+    return call.is_open() && call.job == job && may_hold_up(part, call);
+  };
   // Two jobs with open calls must not wait for each other.
   const bool has_open_call = std::ranges::any_of(calls, is_own_and_open);
   if (std::ranges::any_of(calls, [&](const auto& call) { return is_own_and_open(call) && decides_saga(part, call); }))

@@ -42,6 +42,13 @@ struct JobCalls {
 /// Call records by saga and name.
 using CallsByName = std::map<std::pair<std::string, std::string>, CallRecord>;
 
+/// A withdrawal that the running job leaves unfinished. Its calls move to the timer's name when that job commits.
+struct OwedWithdrawal {
+  Deadline timer;
+  std::set<std::size_t> calls;  ///< indexes into JobCalls::records
+  bool is_retried = false;      ///< otherwise its timer is not armed, and its last call is listed
+};
+
 /// The calls of one attempt of a job, across its steps.
 struct CallJournal {
   JobCalls calls;
@@ -50,6 +57,7 @@ struct CallJournal {
   std::set<std::size_t> undecided;  ///< which are listed for an operator if the steps commit
   std::set<std::size_t> lost;       ///< sent at most once and given up; they commit as unknown, and are listed too
   std::set<std::size_t> left_out;
+  std::vector<OwedWithdrawal> withdrawals;
   bool has_refused = false;  ///< a step has returned a failure event
   CallsByName handed_over;
   std::string reused{};  ///< the keys of stored answers that the steps got, and that no retry asks for again

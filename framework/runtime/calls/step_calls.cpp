@@ -154,7 +154,7 @@ CallRecord StepCalls::new_record(const std::string& request) const {
   const bool has_command = std::ranges::count(records_, calls.command, &CallRecord::command) > 0;
   return {.saga_id = run_.cause.saga_id,
           .name = first_call_name(run_.step, scope) + run_.cause.request,
-          .step = run_.step.name,
+          .step = step_name_,
           .aggregate = index_key(run_.cause.key),
           .job = job(),
           .cause_id = run_.cause.id,
@@ -266,27 +266,6 @@ std::optional<std::string> StepCalls::send(std::size_t index, CallStatus before,
   }
 }
 
-void StepCalls::without_obligation(const std::function<void()>& function) {
-  const auto earlier_errors = errors_;
-  const auto earlier_answers = unreversed_;
-  const auto earlier_lost = run_.journal.lost;
-  const auto forget = [&] {
-    run_.journal.lost = earlier_lost;
-    for (const auto& [index, error] : errors_)
-      if (!earlier_errors.contains(index) && !records_[index].has_answer())
-        apply(records_[index], CallEvent::only_read);
-    errors_ = earlier_errors;
-    unreversed_ = earlier_answers;
-  };
-  try {
-    function();
-  } catch (const std::exception&) {
-    if (!stop_ && !run_.database.has_failed()) forget();
-    throw;
-  }
-  forget();
-}
-
 void StepCalls::step_returned() const {
   if (stop_) std::rethrow_exception(stop_);
   for (const auto& provider : unanswered_by_)
@@ -385,7 +364,7 @@ std::string StepCalls::trigger() const {
 }
 
 bool StepCalls::is_own(const CallRecord& call) const {
-  return call.step == run_.step.name && call.saga_id == run_.cause.saga_id && call.job == job();
+  return call.step == step_name_ && call.saga_id == run_.cause.saga_id && call.job == job();
 }
 
 std::vector<KnownCall> StepCalls::own_calls() const {

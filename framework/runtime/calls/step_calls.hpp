@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/scope.hpp"
+#include "core/withdrawal.hpp"
 #include "runtime/calls/call_decision.hpp"
 #include "runtime/calls/call_journal.hpp"
 #include "runtime/calls/unreversed_calls.hpp"
@@ -47,8 +48,16 @@ class StepCalls {
   [[nodiscard]] bool is_within_call() const { return current_.has_value(); }
   /// Within a call's function: an earlier sending of this call may have been applied.
   [[nodiscard]] bool is_resend() const { return is_resend_; }
-  /// Runs `function`, whose calls are harmless whether they arrive or not. None of them is listed for an operator.
-  void without_obligation(const std::function<void()>& function);
+  /// How the function of a withdrawal has ended.
+  enum class Withdrawn : std::uint8_t { done, refused, later };
+  /// Runs `function`, whose calls say nothing about the step's own outcome. `timer` would try it again.
+  void withdraw(const Deadline& timer, const std::function<Withdrawn()>& function);
+  /// The result of the wait has arrived, so its withdrawal is neither listed nor sent any more.
+  void close_withdrawal();
+  /// Of a retried withdrawal, after close_withdrawal().
+  [[nodiscard]] bool is_withdrawal_closed() const;
+  /// The step ends with an error of the runtime, even if it catches that.
+  [[nodiscard]] bool is_stopped() const { return stop_ != nullptr; }
   /// The stored calls of the saga on this aggregate, without those of the running job.
   [[nodiscard]] std::vector<CallRecord> of_other_jobs() const;
   /// Gives `call` the answer of the first equal call in `made`, and removes that. False if there is none.
@@ -99,6 +108,7 @@ class StepCalls {
 
   const Run run_;
   std::vector<CallRecord>& records_ = run_.journal.calls.records;
+  const std::string step_name_ = run_.cause.withdraws ? withdrawal_of(run_.step.name) : run_.step.name;
   TimePoint step_time_ = run_.now;
   std::string answer_type_;
   Index current_;  ///< whose function runs

@@ -3,6 +3,7 @@
 #include "runtime/calls/step_calls.hpp"
 
 #include <algorithm>
+#include <iterator>
 
 namespace quadrille::runtime {
 
@@ -25,6 +26,49 @@ bool StepCalls::take_answer(std::vector<CallRecord>& made, detail::OutsideCall& 
   call.answer = same->has_answer() ? same->answer : std::string(call.terms.answer_if_lost.value_or(""));
   made.erase(same);
   return true;
+}
+
+void StepCalls::withdraw(const Deadline& timer, const std::function<Withdrawn()>& function) {
+  auto& journal = run_.journal;
+  const auto earlier_calls = journal.reached;
+  const auto earlier_answers = unreversed_;
+  const auto how = function();
+  unreversed_ = earlier_answers;
+  OwedWithdrawal owed{.timer = timer, .calls = {}, .is_retried = how == Withdrawn::later};
+  std::ranges::set_difference(journal.reached, earlier_calls, std::inserter(owed.calls, owed.calls.end()));
+  const Index last = owed.calls.empty() || how == Withdrawn::done ? Index() : *owed.calls.rbegin();
+  // A retry may find out that it no longer needs a call.
+  for (std::size_t i = 0; run_.cause.withdraws && i < records_.size(); ++i)
+    if (journal.reached.insert(i).second) owed.calls.insert(i);
+  for (const auto index : owed.calls) {
+    errors_.erase(index);
+    if (index == last) records_[index].thrown = Thrown::nothing;
+    if (owed.is_retried) continue;
+    if (index == last)
+      journal.undecided.insert(index);
+    else if (!records_[index].has_answer())
+      apply(records_[index], CallEvent::only_read);
+  }
+  journal.withdrawals.push_back(std::move(owed));
+}
+
+void StepCalls::close_withdrawal() {
+  run_.database.write(
+      [cause = run_.cause, name = withdrawal_of(run_.step.finishes), now = run_.now](Transaction& transaction) {
+        auto calls = transaction.calls().of_saga(cause.saga_id, name, index_key(cause.key));
+        std::erase_if(calls, [&](const CallRecord& call) { return call.cause_id != cause.id; });
+        for (auto& call : calls) {
+          call.handed_over = true;
+          call.expires_at = now + call_retention;
+        }
+        if (!calls.empty()) transaction.calls().put(calls);
+        if (std::ranges::any_of(calls, &CallRecord::is_pending))
+          transaction.deadlines().hurry(cause.saga_id, name, now);
+      });
+}
+
+bool StepCalls::is_withdrawal_closed() const {
+  return run_.cause.withdraws && std::ranges::any_of(records_, &CallRecord::handed_over);
 }
 
 }  // namespace quadrille::runtime

@@ -23,6 +23,7 @@ struct Cause {
   bool joined = false;               ///< the trigger already has all events of its join
   std::string command_key{};         ///< of an orchestrator's command; the same when it is sent again
   bool is_scenario = false;          ///< a unit test, whose triggers have neither a saga nor a history of their own
+  bool withdraws = false;            ///< only the withdrawal of the step runs, for the pending event `id`
 };
 
 }  // namespace quadrille::runtime

@@ -1,28 +1,12 @@
 // The part of StepRunner that concerns steps whose result comes later.
 #include "contract/key_field.hpp"
 #include "contract/orchestration.hpp"
-#include "runtime/steps/personal_text.hpp"
 #include "runtime/steps/step_runner.hpp"
 
 #include <algorithm>
 #include <iterator>
 
 namespace quadrille::runtime {
-namespace {
-
-/// `outcome` is an event, or a message that holds events.
-bool ends_wait(const Part& part, const google::protobuf::Message& outcome, const contract::Step& finisher) {
-  const std::string type(outcome.GetTypeName());
-  if (part.model().find_event(type) != nullptr) return part.rules().decides(type, finisher);
-  std::vector<const google::protobuf::FieldDescriptor*> fields;
-  outcome.GetReflection()->ListFields(outcome, &fields);
-  return std::ranges::any_of(fields, [&](const auto* field) {
-    const auto* event = field->message_type();
-    return event != nullptr && part.rules().decides(std::string(event->full_name()), finisher);
-  });
-}
-
-}  // namespace
 
 MessagePtr StepRunner::run_after_wait(const Message& notice, const std::function<MessagePtr()>& code) {
   const auto discard = [this] {
@@ -84,24 +68,6 @@ MessagePtr StepRunner::as_late(MessagePtr outcome) const {
   if (run_.part.key_of(result).empty()) run_.part.set_key(result, run_.cause.key);
   run_.part.set_key(late, run_.part.key_of(result));
   return converted;
-}
-
-void StepRunner::withdraw_pending(const detail::StepCode& code, const Message* outcome) {
-  for (const auto* pending : admission_.ruling().to_withdraw)
-    for (const auto& finisher : run_.part.declared().steps) {
-      if (!code.withdraw || finisher.finishes.empty() || finisher.continues.front() != pending->type->name) continue;
-      const bool undoes = finisher.compensated_by == run_.step.name;
-      if (outcome == nullptr ? !undoes : undoes || !ends_wait(run_.part, *outcome, finisher)) continue;
-      const auto event = run_.part.parse(pending->type->name, pending->payload);
-      try {
-        // A success that still arrives is undone, so neither the saga nor an operator has to try again.
-        calls_.without_obligation([&] { code.withdraw(run_.part.step(finisher.name).index, *event); });
-      } catch (const std::exception& error) {
-        if (run_.database.has_failed()) throw;
-        log(detail::LogLevel::warn, "the saga goes on although " + pending->type->short_name +
-                                        " may not be withdrawn: " + without_personal(error.what(), *event));
-      }
-    }
 }
 
 void StepRunner::undo_late(const contract::Step& finisher, const Message& late, const detail::StepCode& code) {

@@ -12,6 +12,7 @@ std::optional<history::Fact> to_fact(const Part& part, const Event& event, const
   auto fact = part.rules().fact_of(std::string(message.GetTypeName()), event.traceparent);
   if (!fact) return fact;
   fact->cause_id = event.causation_id;
+  if (fact->step != nullptr && fact->step->pending == fact->type->name) fact->id = event.id;
   fact->version = event.version;
   if (part.rules().needs_payload(*fact))
     fact->payload = part.upcasts(event.type) ? message.SerializeAsString() : event.payload;

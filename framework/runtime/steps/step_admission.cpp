@@ -13,11 +13,12 @@ StepAdmission::StepAdmission(const StepCalls::Run& run, SagaFacts& known)
       known_(known),
       database_(run.database),
       scope_(Scope::of(run.cause.traceparent)) {
-  if (!part_.rules().need_facts(step_) && step_.copies.empty() && !step_.wait_is_inferred) return;
+  if (!part_.rules().need_facts(step_) && step_.copies.empty() && !step_.wait_is_inferred && !cause_.withdraws) return;
   if (cause_.is_scenario)
     facts_ = gathered_ = known.of_latest_story();
   else
     facts_ = known.of_saga(part_, database_, cause_.key, cause_.saga_id);
+  if (cause_.withdraws) return;  // no rule concerns it
   // In a scenario, a command begins another story, and the events of a shared aggregate may be of any saga.
   const bool begins_story =
       step_.start == contract::Start::command && step_.continues.empty() && step_.kind != v1::COMPENSATION;

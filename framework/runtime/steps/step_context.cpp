@@ -119,6 +119,7 @@ void StepContext::undo_exchanges() {
 }
 
 void StepContext::note_exchange(std::function<void()> undone) {
+  if (runner_.is_withdrawing()) return changes_.pop_back();  // a refusal by the step around it does not undo it
   changes_.back().is_exchange = true;
   changes_.back().undone = std::move(undone);
 }

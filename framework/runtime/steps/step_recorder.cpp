@@ -1,6 +1,7 @@
 #include "runtime/steps/step_recorder.hpp"
 
 #include "core/redact.hpp"
+#include "core/withdrawal.hpp"
 #include "ports/history_store.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/steps/step_runner.hpp"
@@ -62,12 +63,12 @@ StepRecorder::StepRecorder(Step& inner, const Part& part, const PlannedStep& ste
   auto& record = run_.record;
   record.set_participant(part.name());
   record.set_saga_id(inner.saga_id());
-  record.set_step(step.declared->name);
+  record.set_step(cause.withdraws ? withdrawal_of(step.declared->name) : step.declared->name);
   record.set_key(inner.key());
   record.set_cause_id(cause.id);
   record.set_time_us(std::chrono::duration_cast<std::chrono::microseconds>(inner.now().time_since_epoch()).count());
   record.set_version(version);
-  if (step.declared->start == contract::Start::command && trigger.ByteSizeLong() <= max_bytes / 2) {
+  if (step.declared->start == contract::Start::command && !cause.withdraws && trigger.ByteSizeLong() <= max_bytes / 2) {
     record.set_command(trigger.SerializeAsString());
     bytes_ = record.command().size();
   }
@@ -120,8 +121,9 @@ void StepRecorder::finish(const StepResult& result, const std::map<std::string, 
 }
 
 std::shared_ptr<RecordedRun> failed_run(const Tally& tally, const std::string& step, const std::string& error) {
-  const auto blamed = std::find_if(tally.runs.rbegin(), tally.runs.rend(),
-                                   [&](const auto& run) { return step.empty() || run->record.step() == step; });
+  const auto blamed = std::find_if(tally.runs.rbegin(), tally.runs.rend(), [&](const auto& run) {
+    return step.empty() || declared_step(run->record.step()) == step;
+  });
   if (blamed == tally.runs.rend()) return nullptr;
   auto run = std::make_shared<RecordedRun>(**blamed);
   end_run(*run);

@@ -40,7 +40,17 @@ MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigge
   const auto run_step = [&] { return run_code(entry, trigger, step, code); };
   const bool is_wait_over = !step_of(entry).finishes.empty() &&
                             (admission_.verdict() == StepAdmission::Verdict::forbidden || admission_.ruling().is_late);
-  if (auto outcome = is_wait_over ? run_after_wait(trigger, run_step) : run_step()) {
+  if (run_.cause.withdraws) {
+    retry_withdrawal(code);
+  } else if (is_wait_over) {
+    auto outcome = run_after_wait(trigger, run_step);
+    const auto& ruling = admission_.ruling();
+    const bool has_result =
+        ruling.immediate != nullptr || (ruling.because != nullptr && ruling.because->step == &run_.step);
+    if (!has_nothing_new_ && !has_result) calls_.close_withdrawal();
+    if (outcome) return outcome;
+  } else {
+    auto outcome = run_step();
     if (!has_nothing_new_) withdraw_pending(code, outcome.get());
     return outcome;
   }
@@ -169,11 +179,14 @@ MessagePtr nothing_undone(const contract::Step& step, const detail::StepEntry& e
 }
 
 void StepRunner::before_call() {
+  ++begun_calls_;
   if (older_) older_->before_call();
 }
 
 void StepRunner::note_effect(const control::v1::Effect& effect) {
   if (repeated_) repeated_->note(effect);
+  has_own_effect_ |= !is_withdrawing_;
+  has_database_error_ = effect.exception() != control::v1::Effect::NONE && effect.function() != "outside";
 }
 
 void StepRunner::log(detail::LogLevel level, std::string_view text) const {
@@ -191,6 +204,7 @@ void StepRunner::log(detail::LogLevel level, std::string_view text) const {
 
 void StepRunner::send(detail::OutsideCall& call) {
   if (call.older) return call.older(&older());
+  if (!call.is_read && calls_.is_withdrawal_closed()) return answer_closed_withdrawal(call);
   if (!call.is_read && (only_compares() || admission_.ruling().is_late) && answer_from_earlier_run(call)) return;
   if (only_compares() && !call.is_read)
     throw Error(Disposition::park,

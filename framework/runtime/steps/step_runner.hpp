@@ -46,6 +46,9 @@ class StepRunner final : public detail::Runner {
   [[nodiscard]] bool only_compares() const { return repeated_.has_value(); }
   /// The step's event is not recorded, and its changes have been undone.
   [[nodiscard]] bool is_discarded() const { return is_discarded_; }
+  [[nodiscard]] bool is_withdrawing() const { return is_withdrawing_; }
+  /// The step has done nothing but a withdrawal, which has failed.
+  [[nodiscard]] bool has_undone_all_effects() const { return has_undone_withdrawal_ && !has_own_effect_; }
   /// Follows each effect of the step, also in a replay.
   void note_effect(const control::v1::Effect& effect);
   /// Why the rules have kept the step from taking its input, as a clause. Empty if the step itself has decided.
@@ -82,6 +85,8 @@ class StepRunner final : public detail::Runner {
   [[nodiscard]] const contract::Step& step_of(const detail::StepEntry& entry) const;
   [[nodiscard]] MessagePtr run_code(const detail::StepEntry& entry, const Message& trigger, Step& step,
                                     const detail::StepCode& code);
+  [[nodiscard]] MessagePtr pass_on(const detail::StepEntry& entry, const Message& trigger);
+
   // later_results.cpp
   /// Runs a step that finishes another one, although the wait is over. Null if nothing of that run remains.
   [[nodiscard]] MessagePtr run_after_wait(const Message& notice, const std::function<MessagePtr()>& code);
@@ -91,11 +96,15 @@ class StepRunner final : public detail::Runner {
   [[nodiscard]] bool answer_from_earlier_run(detail::OutsideCall& call);
   /// Turns a success into the step's late event. Null for any other outcome.
   [[nodiscard]] MessagePtr as_late(MessagePtr outcome) const;
-  /// A compensation does that first. A rival of the waiting step does it afterwards, if its `outcome` ends the wait.
-  void withdraw_pending(const detail::StepCode& code, const Message* outcome = nullptr);
   /// Calls the compensation of `finisher` for the success in `late`.
   void undo_late(const contract::Step& finisher, const Message& late, const detail::StepCode& code);
-  [[nodiscard]] MessagePtr pass_on(const detail::StepEntry& entry, const Message& trigger);
+
+  // withdrawals.cpp
+  /// A compensation does that first. A rival of the waiting step does it afterwards, if its `outcome` ends the wait.
+  void withdraw_pending(const detail::StepCode& code, const Message* outcome = nullptr);
+  void retry_withdrawal(const detail::StepCode& code);
+  void withdraw(const detail::StepCode& code, const PlannedStep& finisher, const history::Fact& pending);
+  void answer_closed_withdrawal(detail::OutsideCall& call);
 
   const StepCalls::Run run_;
   StepCalls calls_{run_};
@@ -105,6 +114,11 @@ class StepRunner final : public detail::Runner {
   bool has_code_ = true;
   bool has_nothing_new_ = false;
   bool is_discarded_ = false;
+  bool is_withdrawing_ = false;
+  bool has_undone_withdrawal_ = false;
+  bool has_own_effect_ = false;      ///< outside of a withdrawal
+  bool has_database_error_ = false;  ///< in its last effect
+  std::size_t begun_calls_ = 0;
   std::optional<RepeatedNotice> repeated_;
   std::optional<std::vector<CallRecord>> earlier_calls_;  ///< that this run has not repeated yet
   std::string objection_;

@@ -65,6 +65,8 @@ Decision UnitOfWork::take_decision() {
 }
 
 SideRows UnitOfWork::take_rows() {
+  for (const auto& owed : journal_.withdrawals)
+    if (owed.is_retried) rows_.timers.armed.push_back(owed.timer);
   rows_.calls.merge(journal_.conclude(now_));
   return std::exchange(rows_, {});
 }
@@ -188,7 +190,7 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
   if (cause.saga_id.empty()) cause.saga_id = new_time_uuid(now_);
   StepResult result{cause.saga_id, {}};
   Join join(step, database_);
-  const auto* input = join.arrive(trigger, cause);
+  const auto* input = cause.withdraws ? &trigger : join.arrive(trigger, cause);
   StepRunner runner({part_, *step.declared, cause, database_, journal_, event_count(loaded(cause.key)), now_},
                     loaded(cause.key).facts);
   StepContext context(step, runner);
@@ -211,7 +213,7 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
     std::vector<google::protobuf::Message*> events;
     if (!context.nothing_new()) events = part_.events_of(step, *outcome);
     tally_.runs.back()->objection = runner.objection();
-    tally_.runs.back()->is_discarded = runner.is_discarded();
+    tally_.runs.back()->is_discarded = runner.is_discarded() || runner.has_undone_all_effects();
     const auto objection = runner.review(events);
     if (objection.empty()) {
       if (!runner.is_discarded()) result.recorded = conclude(step, events, cause, context);

@@ -2,6 +2,7 @@
 
 #include "core/cancelled_timer.hpp"
 #include "core/trace_context.hpp"
+#include "core/withdrawal.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/commands/command_job.hpp"
 #include "runtime/common/ends_process.hpp"
@@ -66,6 +67,7 @@ std::vector<Deadline> Sweeper::find_due(const std::map<std::string, std::string>
     if (count >= PolledJobs::capacity) continue;
     steps.push_back(step.start == contract::Start::command ? resume_timer_of(step.name) : step.name);
     if (step.start == contract::Start::timer) steps.push_back(std::string(cancelled_timer_prefix) + step.name);
+    if (!step.pending.empty()) steps.push_back(withdrawal_of(step.name));
     limit += count;
   }
   const auto due_by = polled_.due_by(clock_.now(), engine_.handler().newer() != nullptr);
@@ -125,7 +127,7 @@ std::size_t Sweeper::sweep() {
       finish_cancelled(engine_.context(), retry_, timer.id);
       continue;
     }
-    if (part_.declared().find_step(timer.step) == nullptr) {
+    if (part_.declared().find_step(declared_step(timer.step)) == nullptr) {
       if (auto job = CommandJob::resume(*this, engine_.context(), retry_, timer)) jobs.push_back(std::move(job));
       continue;
     }
@@ -141,6 +143,7 @@ void Sweeper::finished(std::span<const JobPtr> jobs) {
   for (const auto& job : jobs) {
     if (job->state.cancelled || job->state.not_admitted || !job->state.decision || !job->about.request_key.empty())
       continue;
+    if (is_withdrawal(job->about.log.step)) continue;
     instruments_.metrics.add(telemetry::Counter::deadlines_fired, {job->step_name()});
     instruments_.metrics.add(telemetry::Counter::deadlines_late, {job->step_name()},
                              job->state.decision->events.empty() ? 1 : 0);

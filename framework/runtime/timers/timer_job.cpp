@@ -1,6 +1,7 @@
 #include "runtime/timers/timer_job.hpp"
 
 #include "core/trace_context.hpp"
+#include "core/withdrawal.hpp"
 #include "runtime/engine/timer_retry.hpp"
 
 namespace quadrille::runtime {
@@ -8,7 +9,7 @@ namespace quadrille::runtime {
 TimerJob::TimerJob(JobSource& its_source, const Engine::Context& context, const RetryPolicy& retry, Deadline timer)
     : Job(its_source, {.id = timer.id,
                        .key = timer.key,
-                       .steps = {timer.step},
+                       .steps = {declared_step(timer.step)},
                        .aggregates = {timer.key},
                        .log = {.saga = timer.saga_id,
                                .step = timer.step,
@@ -22,9 +23,10 @@ TimerJob::TimerJob(JobSource& its_source, const Engine::Context& context, const 
 bool TimerJob::admit(JobRows& rows) { return is_still_due(timer_, rows); }
 
 void TimerJob::decide(UnitOfWork& unit) const {
-  const auto result = unit.run(
-      context_.part.step(timer_.step), v1::Timer(),
-      {timer_.key, timer_.saga_id, timer_.causation_id, timer_.hops, timer_.traceparent, {}, timer_.attempts + 1});
+  Cause cause{timer_.key, timer_.saga_id,     timer_.causation_id, timer_.hops, timer_.traceparent,
+              {},         timer_.attempts + 1};
+  cause.withdraws = is_withdrawal(timer_.step);
+  const auto result = unit.run(context_.part.step(declared_step(timer_.step)), v1::Timer(), cause);
   context_.log.debug(result.recorded.empty() ? "timer step returned no event" : "timer decided", about.log);
 }
 

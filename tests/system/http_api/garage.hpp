@@ -39,6 +39,7 @@ struct Garage : steps::Garage {
     return paid(from<Charged>(state.last<Pending>(), notice), step);
   }
   void withdraw_charge(const Pending& pending, Step& step) override {
+    if (withdraw) return withdraw(step);
     step.call("bank", "withdraw", [&](const std::string&) {
       if (pending.id() == "lost") throw quadrille::Unknown("withdraw");
       if (pending.id() == "busy") throw quadrille::RetryAfter(std::chrono::hours(1), "too many requests");
@@ -53,6 +54,7 @@ struct Garage : steps::Garage {
 
   std::function<Charged(Charged, Step&)> paid = [](Charged charged, Step&) { return charged; };
   std::function<void(Step&)> on_failure = [](Step&) {};
+  std::function<void(Step&)> withdraw;
   std::atomic<bool> loses_charges = false;
   std::atomic<bool> rejects_notices = false;
   std::atomic<int> captures = 0;
@@ -103,6 +105,14 @@ class LaterResults : public stall::Stall {
   }
   std::string total(const std::string& resource) {
     return as_owner("SELECT coalesce(sum(total), 0) FROM quadrille.quantities WHERE resource = '" + resource + "'");
+  }
+  /// The calls that `calls list` shows, once no withdrawal is retried any more.
+  std::vector<std::string> listed() {
+    EXPECT_TRUE(reads("SELECT count(*) FROM quadrille.deadlines WHERE step = 'Charge:withdraw'", "0"));
+    std::vector<std::string> calls;
+    for (const auto& call : store_->begin()->calls().unknown({}, 100))
+      calls.push_back(call.aggregate + " " + call.step);
+    return calls;
   }
   std::string stuck_events() {
     return as_owner("SELECT count(*) FROM quadrille.events WHERE type = 'quadrille.v1.StepStuck'");

@@ -65,7 +65,7 @@ TEST_F(LaterResults, FailedWithdrawalHoldsUpNeitherTheEndNorTheRefund) {
     ASSERT_TRUE(records(id, "LateChargeUndone")) << id;
   }
   EXPECT_EQ(garage_.refunds, 3);
-  EXPECT_TRUE(reads("SELECT count(*) FROM quadrille.calls WHERE stage <> 3 OR status = 3", "0")) << "none is listed";
+  EXPECT_THAT(listed(), ::testing::IsEmpty());
   EXPECT_EQ(stuck_events(), "0");
 }
 

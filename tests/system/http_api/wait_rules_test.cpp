@@ -73,5 +73,52 @@ TEST_F(LaterResults, RepeatedFailureLeavesNothingBehindAndARejectedLateSuccessIs
   EXPECT_THAT(parked(), HasSubstr("results_pkey"));
 }
 
+TEST_F(LaterResults, FailedWithdrawalIsRetriedUnderItsKeyAndChangesEverythingOnce) {
+  const auto keys = std::make_shared<std::vector<std::string>>();
+  garage_.withdraw = [this, keys](Step& step) {
+    step.call("mail", [&](const std::string&) { ++garage_.captures; });
+    step.give("before", 1);
+    step.query("UPDATE orders SET cents = cents + 1 WHERE id = 1");
+    step.call("withdraw", [&](const std::string& key) {
+      keys->push_back(key);
+      if (keys->size() == 1) throw quadrille::Unknown("withdraw");
+      if (keys->size() == 2) throw quadrille::RetryAfter(std::chrono::milliseconds(100), "too many requests");
+    });
+    step.give("after", 1);
+  };
+  start(garage_);
+  book("1");
+  post("/cancel", {{"id", "1"}});
+  ASSERT_TRUE(records("1", "Dropped"));
+  EXPECT_THAT(listed(), ::testing::IsEmpty());
+  stop();
+  EXPECT_EQ(*keys, std::vector(3, keys->at(0)));
+  EXPECT_EQ(garage_.captures, 1);
+  EXPECT_EQ(total("before") + " " + total("after") + " " + as_owner("SELECT cents FROM orders WHERE id = 1"), "1 1 11");
+}
+
+TEST_F(LaterResults, RefusedWithdrawalIsListedUntilTheResultArrives) {
+  garage_.withdraw = [this](Step& step) {
+    step.give("before", 1);
+    step.call("withdraw", [&](const std::string&) {
+      if (++garage_.captures == 1) throw quadrille::Unknown("withdraw");
+      throw quadrille::Error(quadrille::Disposition::park, "it has finished");
+    });
+  };
+  start(garage_);
+  for (const std::string result : {"paid", "failed"}) {
+    book(result);
+    post("/cancel", {{"id", result}});
+    ASSERT_TRUE(records(result, "Dropped"));
+    notify(result, "processing");
+    EXPECT_EQ(parked(), "");
+    EXPECT_THAT(listed(), ::testing::ElementsAre(result + " Charge:withdraw"));
+    notify(result, result);
+    EXPECT_EQ(parked(), "");
+    EXPECT_THAT(listed(), ::testing::IsEmpty());
+  }
+  EXPECT_EQ(total("before"), "2");
+}
+
 }  // namespace
 }  // namespace hire

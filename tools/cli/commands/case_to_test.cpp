@@ -3,6 +3,7 @@
 #include "cli/commands/contract_arguments.hpp"
 #include "cli/commands/project_defaults.hpp"
 #include "cli/commands/source_arguments.hpp"
+#include "core/withdrawal.hpp"
 #include "replay/cases/test_text.hpp"
 #include "support/terminal/table.hpp"
 
@@ -54,6 +55,8 @@ std::string why_not_reproduced(const casefile::v1::Run& step, bool accepts) {
 /// Why a test would pass with and without a bug in this run. Empty if it would not.
 std::string why_not_pinned(const casefile::v1::Case& one, const casefile::v1::Run& step, bool accepts) {
   if (step.verdict() == casefile::v1::NOT_RUN) return step.step().empty() ? "" : step.note();
+  if (is_withdrawal(step.step()))
+    return "a test has only the first try of a withdrawal; choose a saga in which that succeeds";
   if (cases::is_refused_command(step, accepts)) return "its command has failed; fix the step, and add --accept";
   if (step.only_judged_differently() && step.recorded_error().empty() && step.error().empty())
     return "a response is judged differently, but the step does the same; test the judge by itself";

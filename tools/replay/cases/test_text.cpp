@@ -4,6 +4,7 @@
 #include "contract/orchestration.hpp"
 #include "core/scope.hpp"
 #include "core/timestamp.hpp"
+#include "core/withdrawal.hpp"
 #include "quadrille/v1/options.pb.h"
 #include "quadrille/v1/orchestration.pb.h"
 #include "replay/cases/descriptors.hpp"
@@ -76,7 +77,7 @@ class TestWriter {
       for (const auto& said : first.recorded()) body_ += "  scenario.given(" + message(said) + ");\n";
       return;
     }
-    if (is_refused_command(first, accepts_)) return;
+    if (is_refused_command(first, accepts_) || is_withdrawal(first.step())) return;
     bool unfinished = false;
     for (const auto* run : runs) {
       if (run->stopped() && run->has_step_record() &&
