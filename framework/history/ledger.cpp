@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 
 namespace quadrille::history {
 namespace {
@@ -55,6 +56,20 @@ std::vector<Debt> compensation_ledger(const Graph& graph, const Instance& instan
       debt.undone = *proof;
       used.emplace(done.step, *proof);
     }
+  return debts;
+}
+
+std::vector<Debt> late_successes(const Graph& graph, const Instance& instance) {
+  const auto& happened = instance.happened;
+  std::vector<Debt> debts;
+  for (std::size_t i = 0; i < happened.size(); ++i) {
+    if (happened[i].step < 0 || happened[i].is_copy) continue;
+    const auto& step = graph.step(happened[i].step);
+    if (step.late == graph.event(happened[i].event).name)
+      debts.push_back({i, graph.step_of(step.service, step.undone_by), std::nullopt});
+    for (auto& debt : debts)
+      if (debt.compensation == happened[i].step && std::cmp_equal(debt.done, happened[i].cause)) debt.undone = i;
+  }
   return debts;
 }
 

@@ -158,11 +158,14 @@ class Judgement {
 
   [[nodiscard]] std::vector<LedgerEntry> ledger() const {
     std::vector<LedgerEntry> entries;
-    for (const auto& [place, compensation, undone] : compensation_ledger(graph_, instance_)) {
+    auto debts = compensation_ledger(graph_, instance_);
+    std::ranges::copy(late_successes(graph_, instance_), std::back_inserter(debts));
+    for (const auto& [place, compensation, undone] : debts) {
       const auto& done = instance_.happened[place];
       entries.push_back({graph_.full_name(done.step), graph_.event(done.event).short_name, done.recorded_at,
                          graph_.full_name(compensation), undone ? event_of(*undone).id : "",
-                         undone ? event_of(*undone).recorded_at : TimePoint{}});
+                         undone ? event_of(*undone).recorded_at : TimePoint{},
+                         graph_.step(done.step).late == graph_.event(done.event).name});
     }
     return entries;
   }
@@ -329,9 +332,8 @@ std::optional<State> resolved_state(const Act& act) {
 
 std::vector<std::string> Standing::owed() const {
   std::vector<std::string> names;
-  if (!undoing) return names;
   for (const auto& entry : ledger)
-    if (entry.undone_by.empty()) names.push_back(entry.compensation);
+    if (owes(entry)) names.push_back(entry.compensation);
   return names;
 }
 
@@ -359,6 +361,11 @@ std::vector<Standing> standings(const Declared* declared, std::vector<Event> eve
   }
   for (const auto& stuck : supervision.stuck) {
     auto& part = part_of(parts, declared, stuck.step);
+    // An operator who discards a late success has reversed it by hand.
+    const auto reversed = std::ranges::find_if(part.ledger, [&](const LedgerEntry& entry) {
+      return stuck.discarded && entry.is_late && entry.compensation == stuck.step && entry.undone_by.empty();
+    });
+    if (reversed != part.ledger.end()) part.ledger.erase(reversed);
     // What was discarded is missed only while the saga waits for it.
     const bool waits = std::ranges::find(part.waiting, stuck.step, &WaitedStep::step) != part.waiting.end();
     if (!stuck.discarded || waits) part.stuck.push_back(stuck);
@@ -373,6 +380,10 @@ std::vector<Standing> standings(const Declared* declared, std::vector<Event> eve
       part.stuck.push_back({.step = part.waiting.empty() ? "" : part.waiting.front().step,
                             .error = "past its deadline",
                             .since = *part.deadline_at});
+    if (part.state == State::cancelled && !part.owed().empty()) {
+      part.state = State::compensating;
+      part.deadline_at.reset();  // the saga has met it, and a late success can come at any time
+    }
     std::ranges::stable_sort(part.stuck, {}, &StuckReason::since);
     if (!part.stuck.empty()) part.state = State::stuck;
     // An operator cancels a saga by firing its timer.

@@ -67,6 +67,7 @@ struct LedgerEntry {
   std::string compensation;
   std::string undone_by;  ///< id of the event that proves it; empty: none
   TimePoint undone_at{};
+  bool is_late = false;  ///< a success after its wait, which is owed however the saga ends
 };
 
 /// A business no that turned the saga round.
@@ -117,6 +118,9 @@ struct Standing {
 
   /// Compensations that are owed, by name.
   [[nodiscard]] std::vector<std::string> owed() const;
+  [[nodiscard]] bool owes(const LedgerEntry& entry) const {
+    return (undoing || entry.is_late) && entry.undone_by.empty();
+  }
 };
 
 /// One standing for each part, at least one. `events` are those of one saga id, at least one, in any order; only the

@@ -106,14 +106,12 @@ std::string debt_sentences(const Graph& graph, const std::vector<Standing>& part
     if (!part.resolved) std::ranges::copy(part.owed(), std::inserter(owed, owed.end()));
   std::string text;
   for (const auto node : graph.all_steps()) {
-    const auto& step = graph.step(node);
-    const auto late = step.late.empty() ? 0 : std::ranges::count(saga.events, step.late, &Event::type);
-    if (late == 0 || parts.back().resolved) continue;
-    const auto& undo = graph.step(graph.step_of(step.service, step.undone_by));
-    if (std::ranges::count(saga.events, undo.output, &Event::type) < late)
-      owed.insert(undo.full_name());
-    else
-      text += " A late " + short_name(step.emits().front()) + " was undone.";
+    const auto is_undone_late = [&](const history::LedgerEntry& entry) {
+      return entry.is_late && entry.step == graph.full_name(node) && !entry.undone_by.empty();
+    };
+    for (const auto& part : parts)
+      if (std::ranges::any_of(part.ledger, is_undone_late))
+        text += " A late " + short_name(graph.step(node).emits().front()) + " was undone.";
   }
   const auto withdraws = [](const auto& one) { return is_withdrawal(one.step()); };
   const bool owes_withdrawal = std::ranges::any_of(saga.located, [&](const auto& answer) {

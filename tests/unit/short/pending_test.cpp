@@ -69,6 +69,14 @@ TEST_F(OrWaits, TimeoutWithdrawsAndALateSuccessIsRefundedOnce) {
   EXPECT_EQ(system.count<LateChargeUndone>(), 1);
 }
 
+TEST_F(OrWaits, LateSuccessIsOwedUntilItIsUndoneAlsoAfterTheDeadline) {
+  const auto saga = buy();
+  system.advance(48h).delay<ChargedLate>(1min);
+  EXPECT_EQ(notify("paid"), "accepted");
+  system.expect_state(saga, SagaState::compensating);
+  system.advance(1h).expect_state(saga, SagaState::cancelled);
+}
+
 TEST_F(OrWaits, SuccessAfterAFailureIsRefunded) {
   const auto saga = buy();
   EXPECT_EQ(notify("failed"), "accepted");

@@ -67,7 +67,7 @@ Json in_full(const Standing& standing) {
               {"compensation", entry.compensation},
               {"proof", entry.undone_by}};
     line["undone_at"] = entry.undone_by.empty() ? Json(nullptr) : Json(to_rfc3339(entry.undone_at));
-    line["owed"] = standing.undoing && entry.undone_by.empty();
+    line["owed"] = standing.owes(entry);
     json["ledger"].push_back(std::move(line));
   }
   json["timers"] = Json::array();
