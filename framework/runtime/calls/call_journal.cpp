@@ -37,12 +37,26 @@ bool may_oppose(const Part& part, const std::string& name, const contract::Step&
   });
 }
 
+/// Whether an event of `step` could keep `caller` from running again, although the two are no rivals.
+bool may_stop(const Part& part, const contract::Step& step, const contract::Step& caller) {
+  if (std::ranges::count(step.stops, caller.name) > 0) return true;
+  if (!caller.finishes.empty()) return &step == &caller;
+  const auto is_end = [&](const std::string& event) { return part.event_type(event).is_end(); };
+  const bool needs_open_saga = std::ranges::any_of(caller.emits(), is_end) || !caller.continues.empty();
+  return needs_open_saga && std::ranges::any_of(step.emits(), is_end);
+}
+
 /// These steps of the call's saga wait for it without a time limit. Others may be what its job is waiting for.
 bool must_await(const Part& part, const CallRecord& call, const std::set<std::string>& steps) {
   const auto* caller = part.declared().find_step(call.step);
   if (caller == nullptr) return decides_saga(part, call);
   // In the older base classes, its compensation may cancel it by its key, or wait for its answer.
   if (steps.contains(caller->compensated_by)) return part.steps_obey_rules();
+  const auto stops_caller = [&](const std::string& name) {
+    const auto* step = part.declared().find_step(name);
+    return step != nullptr && may_stop(part, *step, *caller);
+  };
+  if (part.steps_obey_rules() && call.is_exact() && std::ranges::any_of(steps, stops_caller)) return true;
   if (caller->kind == v1::OBSERVER || call.is_poll()) return false;
   if (caller->kind == v1::QUERY && !call.is_exact() && !caller->timeout) return false;  // a released poll
   return std::ranges::any_of(steps, [&](const std::string& name) {

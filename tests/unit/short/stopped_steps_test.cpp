@@ -1,0 +1,51 @@
+// What becomes of a step or a command when its saga is cancelled.
+#include "courier.steps.hpp"
+#include "pending.hpp"
+
+#include <gmock/gmock.h>
+
+namespace courier {
+namespace {
+
+using quadrille::testing::Choreography;
+using quadrille::testing::message;
+using quadrille::testing::SagaState;
+
+struct Dispatch : steps::Dispatch {
+  Booked book(const Packed&, Step& step) override {
+    for (const std::string request : {"quote", "book"})
+      step.call(request, [&](const std::string&) {
+        if (request == limited) throw quadrille::RetryAfter(std::chrono::minutes(1), "too many requests");
+        applied += request + " ";
+      });
+    return {};
+  }
+  Unbooked unbook(const Booked&, Step& step) override {
+    step.call("unbook", [&](const std::string&) { applied += "unbook"; });
+    return {};
+  }
+  CollectResult collect(const Scan&, Step&) override { return Collected{}; }
+
+  std::string limited;
+  std::string applied;
+};
+
+TEST(StoppedStep, RunsToItsOutcomeIfItHasCalledAndIsSkippedOtherwise) {
+  for (const std::string limited : {"quote", "book"})
+    for (const bool cancels : {true, false}) {
+      auto owner = std::make_unique<Dispatch>();
+      auto& dispatch = *owner;
+      dispatch.limited = limited;
+      Choreography system;
+      system.add<steps::Desk>().add<steps::Store>().add(std::move(owner));
+      const auto saga = system.when(message<OrderDelivery>("id: '1'"));
+      if (cancels) system.when(message<CancelDelivery>("id: '1'"));
+      system.advance(std::chrono::minutes(cancels ? 2 : 20));
+      dispatch.limited.clear();
+      system.advance(std::chrono::minutes(5)).expect_state(saga, SagaState::cancelled);
+      EXPECT_EQ(dispatch.applied, limited == "book" ? "quote book unbook" : "");
+    }
+}
+
+}  // namespace
+}  // namespace courier
