@@ -193,7 +193,7 @@ void ScenarioBase::record(const google::protobuf::Message& event) {
   recorded.payload = event.SerializeAsString();
   const auto transaction = impl_->store.begin();
   runtime::OpenTransaction database(*transaction);
-  runtime::store_correlations(impl_->part, database, event, key);
+  runtime::store_correlations(impl_->part, database, event, key, true);
   transaction->events().append({recorded});
   transaction->commit();
 }

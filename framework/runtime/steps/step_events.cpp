@@ -60,6 +60,7 @@ std::vector<std::string> UnitOfWork::conclude(const PlannedStep& step,
       cause.traceparent = inner.into(trace);
     }
     ids.push_back(record(step, *event, cause));
+    store_correlations(part_, database_, *event, cause.key, context.step_runner()->has_lost_answer());
   }
   cause.traceparent = trace;
   const auto recorded = ids.empty() ? std::span<Event>() : std::span(events_.at(cause.key)).last(ids.size());
@@ -142,7 +143,6 @@ std::string UnitOfWork::record(const PlannedStep& step, google::protobuf::Messag
   if (copy) rows_.exports.push_back(export_row(event, copy));
   count(step, type, cause.saga_id);
   note_end(type, cause.saga_id);
-  store_correlations(part_, database_, message, cause.key);
   if (!commands) target.aggregate->apply(message);
   if (!commands) target.facts.add(part_, event, message);
   version = event.version;

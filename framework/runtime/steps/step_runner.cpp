@@ -6,6 +6,7 @@
 #include "contract/orchestration.hpp"
 #include "core/trace_context.hpp"
 #include "core/utf8.hpp"
+#include "quadrille/detail/provider_stand_in.hpp"
 
 #include <algorithm>
 #include <array>
@@ -185,6 +186,7 @@ void StepRunner::before_call() {
 
 void StepRunner::note_effect(const control::v1::Effect& effect) {
   if (repeated_) repeated_->note(effect);
+  has_lost_answer_ |= effect.answer() == detail::lost_word;
   has_own_effect_ |= !is_withdrawing_;
   has_database_error_ = effect.exception() != control::v1::Effect::NONE && effect.function() != "outside";
 }

@@ -49,6 +49,8 @@ class StepRunner final : public detail::Runner {
   [[nodiscard]] bool is_withdrawing() const { return is_withdrawing_; }
   /// The step has done nothing but a withdrawal, which has failed.
   [[nodiscard]] bool has_undone_all_effects() const { return has_undone_withdrawal_ && !has_own_effect_; }
+  /// A call that is sent at most once has got no answer.
+  [[nodiscard]] bool has_lost_answer() const { return has_lost_answer_; }
   /// Follows each effect of the step, also in a replay.
   void note_effect(const control::v1::Effect& effect);
   /// Why the rules have kept the step from taking its input, as a clause. Empty if the step itself has decided.
@@ -114,6 +116,7 @@ class StepRunner final : public detail::Runner {
   bool has_code_ = true;
   bool has_nothing_new_ = false;
   bool is_discarded_ = false;
+  bool has_lost_answer_ = false;
   bool is_withdrawing_ = false;
   bool has_undone_withdrawal_ = false;
   bool has_own_effect_ = false;      ///< outside of a withdrawal

@@ -134,9 +134,10 @@ Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transacti
 }
 
 void store_correlations(const Part& part, StepDatabase& database, const google::protobuf::Message& event,
-                        const std::string& key) {
+                        const std::string& key, bool may_be_empty) {
   for (const auto& field : part.correlation_fields(std::string(event.GetDescriptor()->full_name()))) {
     const auto value = string_field(event, field);
+    if (value.empty() && may_be_empty) continue;
     const auto what = "correlation field " + field + " of " + std::string(event.GetDescriptor()->name());
     if (!is_correlation_value(value))
       throw Error(Disposition::park, what + " must have 1 to 1000 bytes of text, without spaces at its ends",

@@ -33,7 +33,8 @@ struct Wait {
                              const History& first_page = {.has_more = true});
 
 /// Binds the correlation values of a new event to its aggregate. Throws Error(park) for an invalid or taken value.
+/// `may_be_empty`: the step has lost the answer that would have had the value, so only a timer ends the wait.
 void store_correlations(const Part& part, StepDatabase& database, const google::protobuf::Message& event,
-                        const std::string& key);
+                        const std::string& key, bool may_be_empty);
 
 }  // namespace quadrille::runtime

@@ -1,6 +1,5 @@
 // The part of StepRunner that withdraws what a step waits for. The step that ends the wait makes the first try, and a
 // timer makes the others, so that the saga ends on time.
-#include "contract/key_field.hpp"
 #include "contract/later_results.hpp"
 #include "core/uuid.hpp"
 #include "runtime/steps/personal_text.hpp"
@@ -57,6 +56,8 @@ void StepRunner::withdraw(const detail::StepCode& code, const PlannedStep& finis
                  .saga_id = cause.saga_id,
                  .causation_id = pending.id,
                  .traceparent = cause.traceparent};
+  // The call that has lost its answer is listed already.
+  const bool lacks_reference = !finisher.correlation.empty() && string_field(*event, finisher.correlation).empty();
   const auto earlier_calls = begun_calls_;
   if (!cause.withdraws) run_.database.begin_tentative();
   is_withdrawing_ = true;
@@ -67,9 +68,9 @@ void StepRunner::withdraw(const detail::StepCode& code, const PlannedStep& finis
     } catch (const std::exception& error) {
       const auto* known = dynamic_cast<const Error*>(&error);
       const bool is_final = known != nullptr && known->disposition() == Disposition::park;
-      const bool is_refused = is_final && begun_calls_ > earlier_calls;
+      const bool is_refused = is_final && (begun_calls_ > earlier_calls || lacks_reference);
       if (calls_.is_stopped() || has_database_error_ || (cause.withdraws && !is_refused)) throw;
-      if (calls_.is_withdrawal_closed()) return done;
+      if (is_refused && (calls_.is_withdrawal_closed() || lacks_reference)) return done;
       log(detail::LogLevel::warn,
           "the withdrawal of " + pending.type->short_name +
               (is_refused ? " was refused, and `quadrille calls list` shows it until the result arrives: "

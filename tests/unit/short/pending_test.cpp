@@ -120,6 +120,29 @@ TEST_F(OrWaits, WhateverEndsTheWaitOfAPivotWithdrawsItsPaymentOnce) {
   EXPECT_EQ(system.count<pending_pivot::Dropped>(), 2);
 }
 
+struct LosesItsAnswer : Payment {
+  using Payment::Payment;
+  ChargeResult charge(const Placed&, Step& step) override {
+    if (step.key() == "lost") static_cast<void>(phone.post(step, "/calls"));
+    return Pending{};
+  }
+  void withdraw_charge(const Pending& pending, Step& step) override {
+    phone.post(step, {"/calls/{}/end", pending.charge_id()});
+  }
+  quadrille::Provider phone{"phone", {.key_header = "", .at_most_once = true}};
+};
+
+TEST_F(OrWaits, OnlyALostAnswerAllowsAWaitWithoutAReference) {
+  FakeProvider phone;
+  phone.sends("/calls").inject([](const auto&, const auto&) { return FakeProvider::Fault::lose_answer; });
+  system.add<steps::Order>().add(std::make_unique<LosesItsAnswer>(effects)).add<Shipping>().add<steps::Labels>();
+  const auto saga = system.when(message<Buy>("id: 'lost'"));
+  system.advance(12h).expect_state(saga, SagaState::cancelled);
+  EXPECT_EQ(system.count<Pending>(), 1);
+  system.when(message<Buy>("id: 'forgotten'"));
+  EXPECT_THAT(system.stuck("payment"), ElementsAre(HasSubstr("correlation field charge_id")));
+}
+
 struct Retrying : pending_retry::steps::Payment {
   explicit Retrying(Effects& its_effects) : effects(its_effects) {}
   ChargeResult charge(const pending_retry::Due&, Step& step) override {
