@@ -310,7 +310,10 @@ std::string CommandJob::shown(std::string error) const { return without_personal
 
 http::Response CommandJob::unchanged() const {
   if (step_.declared->cancels) return cancel_response(Cancellation::too_late, about.key, cause_.saga_id);
-  if (!step_.declared->finishes.empty() && !objection_.empty())
+  // A late event may open a wait that another step has decided already.
+  const bool is_late = wait_.state == Wait::State::open && !step_.declared->wait_is_inferred && state.decision &&
+                       state.decision->tally.runs.back()->has_lost_race;
+  if (!objection_.empty() && (!step_.declared->finishes.empty() || is_late))
     return http::problem(410, "The saga no longer waits for this command",
                          "Nothing was changed, because " + objection_ + ".");
   if (request_.webhook) return {200, http::json_object({{"key", about.key}}), "application/json", {}};

@@ -19,7 +19,8 @@ struct RecordedRun {
   std::chrono::system_clock::time_point began;
   std::chrono::system_clock::time_point ended;
   std::vector<Output> outputs;
-  bool is_discarded = false;  ///< its changes have been undone, although it has not failed
+  bool has_lost_race = false;  ///< an event of another step has forbidden it
+  bool is_discarded = false;   ///< its changes have been undone, although it has not failed
   std::string error_class;
   std::string public_error;  ///< for its span: also without the personal data of its aggregates
   std::string objection;     ///< StepRunner::objection()

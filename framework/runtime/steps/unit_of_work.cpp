@@ -214,6 +214,8 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
     if (!context.nothing_new()) events = part_.events_of(step, *outcome);
     tally_.runs.back()->objection = runner.objection();
     tally_.runs.back()->is_discarded = runner.is_discarded() || runner.has_undone_all_effects();
+    if (const auto* winner = runner.admission().ruling().because; winner != nullptr && !runner.objection().empty())
+      tally_.runs.back()->has_lost_race = winner->step != nullptr && winner->step != step.declared;
     const auto objection = runner.review(events);
     if (objection.empty()) {
       if (!runner.is_discarded()) result.recorded = conclude(step, events, cause, context);

@@ -1,7 +1,7 @@
 set(short ${PROJECT_SOURCE_DIR}/services/purchase)
 quadrille_contract(errand_contract PROTOS courier.proto decimal.proto deposit.proto errand.proto fallback.proto intake.proto lease.proto recharge.proto
   fallback_pivot.proto overdue_timer.proto pending.proto pending_orchestrated.proto pending_pivot.proto
-  pending_retry.proto reminder_arms_expiry.proto rematch.proto replan.proto seating.proto signing.proto voucher.proto withdrawal.proto)
+  pending_retry.proto pickup.proto reminder_arms_expiry.proto rematch.proto replan.proto seating.proto signing.proto voucher.proto withdrawal.proto)
 # The example's contract with the id of a charge in PaymentCharged.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${short}/purchase.proto)
 file(READ ${short}/purchase.proto card)

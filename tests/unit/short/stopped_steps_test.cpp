@@ -1,6 +1,7 @@
 // What becomes of a step or a command when its saga is cancelled.
 #include "courier.steps.hpp"
 #include "pending.hpp"
+#include "pickup.steps.hpp"
 
 #include <gmock/gmock.h>
 
@@ -45,6 +46,16 @@ TEST(StoppedStep, RunsToItsOutcomeIfItHasCalledAndIsSkippedOtherwise) {
       system.advance(std::chrono::minutes(5)).expect_state(saga, SagaState::cancelled);
       EXPECT_EQ(dispatch.applied, limited == "book" ? "quote book unbook" : "");
     }
+}
+
+TEST(StoppedStep, LateCommandIsNotToldThatItIsDone) {
+  Choreography system;
+  system.add<pickup::steps::Counter>().add<pickup::steps::Stacks>().away("stacks");
+  for (const auto* id : {"id: 'dropped'", "id: 'taken'"}) system.when(message<pickup::AskForBook>(id));
+  system.when(message<pickup::DropRequest>("id: 'dropped'"));
+  system.back("stacks").advance(std::chrono::minutes(1)).when(message<pickup::TakeBook>("id: 'taken'"));
+  EXPECT_THAT(pending::answer<pickup::TakeBook>(system, "id: 'dropped'"), ::testing::HasSubstr("no longer waits"));
+  EXPECT_THAT(pending::answer<pickup::TakeBook>(system, "id: 'taken'"), ::testing::HasSubstr("Already exists"));
 }
 
 }  // namespace
