@@ -84,6 +84,13 @@ DatabaseFindings check_databases(const Deployment& deployment, erasure::Decision
     if (was_restored) {
       deployment.print(name + ": the database has lost commits; " + std::to_string(events.size()) +
                        " of its missing events are in the streams or archives");
+      const auto takes_callbacks = [](const contract::Step& step) {
+        return step.start == contract::Start::command && !step.continues.empty() && !step.cancels;
+      };
+      if (std::ranges::any_of(database.participant.steps, takes_callbacks))
+        deployment.print(name +
+                         ": acknowledged webhooks and unfinished withdrawals may be missing; have your providers "
+                         "resend their webhooks since the backup, and check the payments of cancelled sagas");
       if (options.apply) restore(deployment, database, std::move(events));
       findings.lost_commits = !options.apply;
     }
