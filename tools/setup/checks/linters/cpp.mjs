@@ -1,6 +1,6 @@
 // clang-tidy spends most of its time in library headers. The selected files of each unity source are therefore checked
 // as one translation unit, without the target's other files. Small units of one top folder are checked together, and
-// a clean result is cached.
+// a clean result is cached for all clones, as ccache does for the compiler.
 import {createHash} from 'node:crypto';
 import fs from 'node:fs';
 import os from 'node:os';
@@ -11,6 +11,11 @@ import {passes, run} from './process.mjs';
 /** @typedef {[CompileCommand, string[]]} Unit */
 
 const clangTidy = 'clang-tidy-19';
+const cache = path.join(process.env.XDG_CACHE_HOME || path.join(os.homedir(), '.cache'), 'quadrille', 'clang-tidy');
+
+/** @param {string} text */
+const withoutClonePath = text => text.replaceAll(process.cwd(), '');
+
 
 /** @param {string} text */
 const digest = text => createHash('sha256').update(text).digest('hex');
@@ -86,7 +91,7 @@ async function lintGroup(group, build) {
   const [entry] = group[0];
   const files = group.flatMap(([, members]) => members);
   const furtherFlags = new Set(group.slice(1).flatMap(([other]) => other.command.match(/ (-I|-isystem |-D)(\\.|"(\\.|[^"\\])*"|[^\s"\\])+/g) ?? []));
-  const folder = path.join(build, 'clang-tidy', digest(files.join()));
+  const folder = path.join(build, 'clang-tidy', digest(withoutClonePath(files.join())));
   const unit = path.join(folder, 'unit.cpp');
   // Without the precompiled header, the check also finds missing includes.
   const compiler = entry.command.replace(/ -o .*$/, '').replace(/ (-Xclang )?-include(-pch)? (-Xclang )?\S*cmake_pch\S*/g, '') +
@@ -102,9 +107,10 @@ async function lintGroup(group, build) {
 
   // -C keeps comments, so that removing a NOLINT invalidates the cache.
   const preprocessed = await run(['sh', '-c', `${compiler} -w -E -C "$0"`, unit], entry.directory);
-  const key = digest([command, compiler, fs.readFileSync('.clang-tidy'), preprocessed.output].join());
-  const stamp = path.join(folder, 'clean');
-  if (preprocessed.ok && fs.existsSync(stamp) && fs.readFileSync(stamp, 'utf8') === key) return true;
+  const version = (await run([clangTidy, '--version'])).output;
+  const key = digest(withoutClonePath([version, command, compiler, fs.readFileSync('.clang-tidy'), preprocessed.output].join()));
+  const stamp = path.join(cache, key);
+  if (preprocessed.ok && fs.existsSync(stamp)) return true;
   let clean = group.length === 1 ? await passes(command) : (await run(command)).ok;
   if (!clean && group.length > 1) {
     // Files of different targets may define the same name, so only the findings of a single unit count.
@@ -112,7 +118,7 @@ async function lintGroup(group, build) {
     clean = true;
     for (const member of group) clean = await lintGroup([member], build) && clean;
   }
-  if (clean) fs.writeFileSync(stamp, key);
+  if (clean) fs.mkdirSync(stamp, {recursive: true});
   return clean;
 }
 
