@@ -234,7 +234,8 @@ AwaitsCall::AwaitsCall(const CallRecord& call, TimePoint now)
             "waits for step " + call.step + ", whose call " + call.key() +
                 (call.is_unknown() ? " has an unknown result" : " is answered but not recorded yet")),
       delay(std::clamp<std::chrono::milliseconds>(
-          std::chrono::duration_cast<std::chrono::milliseconds>(now - call.started_at) / 4,
+          std::chrono::duration_cast<std::chrono::milliseconds>(now - std::max(call.started_at, call.first_sent_at)) /
+              4,
           std::chrono::milliseconds(200), std::chrono::seconds(30))) {}
 
 bool may_hold_up(const Part& part, const CallRecord& call) {

@@ -16,7 +16,7 @@ struct Dispatch : steps::Dispatch {
   Booked book(const Packed&, Step& step) override {
     for (const std::string request : {"quote", "book"})
       step.call(request, [&](const std::string&) {
-        if (request == limited) throw quadrille::RetryAfter(std::chrono::minutes(1), "too many requests");
+        if (request == limited) throw quadrille::RetryAfter(std::chrono::seconds(5), "too many requests");
         applied += request + " ";
       });
     return {};
@@ -41,9 +41,9 @@ TEST(StoppedStep, RunsToItsOutcomeIfItHasCalledAndIsSkippedOtherwise) {
       system.add<steps::Desk>().add<steps::Store>().add(std::move(owner));
       const auto saga = system.when(message<OrderDelivery>("id: '1'"));
       if (cancels) system.when(message<CancelDelivery>("id: '1'"));
-      system.advance(std::chrono::minutes(cancels ? 2 : 20));
+      system.advance(std::chrono::seconds(cancels ? 2 : 1000));
       dispatch.limited.clear();
-      system.advance(std::chrono::minutes(5)).expect_state(saga, SagaState::cancelled);
+      system.advance(std::chrono::seconds(cancels ? 15 : 60)).expect_state(saga, SagaState::cancelled);
       EXPECT_EQ(dispatch.applied, limited == "book" ? "quote book unbook" : "");
     }
 }
