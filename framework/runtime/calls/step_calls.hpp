@@ -52,10 +52,8 @@ class StepCalls {
   enum class Withdrawn : std::uint8_t { done, refused, later };
   /// Runs `function`, whose calls say nothing about the step's own outcome. `timer` would try it again.
   void withdraw(const Deadline& timer, const std::function<Withdrawn()>& function);
-  /// The result of the wait has arrived, so its withdrawal is neither listed nor sent any more.
+  /// The result of the wait has arrived, so its withdrawal is no longer listed.
   void close_withdrawal();
-  /// Of a retried withdrawal, after close_withdrawal().
-  [[nodiscard]] bool is_withdrawal_closed() const;
   /// The step ends with an error of the runtime, even if it catches that.
   [[nodiscard]] bool is_stopped() const { return stop_ != nullptr; }
   /// The stored calls of the saga on this aggregate, without those of the running job.

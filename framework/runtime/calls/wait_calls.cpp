@@ -6,6 +6,12 @@
 #include <iterator>
 
 namespace quadrille::runtime {
+namespace {
+
+/// A late failure records no event, so this entry tells a retried withdrawal that the result has arrived.
+IdempotencyKeys::Name proof_of_result(const std::string& pending_id) { return {":result", pending_id}; }
+
+}  // namespace
 
 std::vector<CallRecord> StepCalls::of_other_jobs() const {
   std::vector<CallRecord> calls;
@@ -32,7 +38,11 @@ void StepCalls::withdraw(const Deadline& timer, const std::function<Withdrawn()>
   auto& journal = run_.journal;
   const auto earlier_calls = journal.reached;
   const auto earlier_answers = unreversed_;
-  const auto how = function();
+  auto how = function();
+  if (how == Withdrawn::refused && run_.cause.withdraws)
+    run_.database.read([&](Transaction& transaction) {
+      if (!transaction.idempotency().find(std::vector{proof_of_result(run_.cause.id)}).empty()) how = Withdrawn::done;
+    });
   unreversed_ = earlier_answers;
   OwedWithdrawal owed{.timer = timer, .calls = {}, .is_retried = how == Withdrawn::later};
   std::ranges::set_difference(journal.reached, earlier_calls, std::inserter(owed.calls, owed.calls.end()));
@@ -56,19 +66,15 @@ void StepCalls::close_withdrawal() {
   run_.database.write(
       [cause = run_.cause, name = withdrawal_of(run_.step.finishes), now = run_.now](Transaction& transaction) {
         auto calls = transaction.calls().of_saga(cause.saga_id, name, index_key(cause.key));
-        std::erase_if(calls, [&](const CallRecord& call) { return call.cause_id != cause.id; });
+        std::erase_if(calls, [&](const CallRecord& call) { return call.cause_id != cause.id || !call.is_abandoned(); });
         for (auto& call : calls) {
           call.handed_over = true;
           call.expires_at = now + call_retention;
         }
         if (!calls.empty()) transaction.calls().put(calls);
-        if (std::ranges::any_of(calls, &CallRecord::is_pending))
-          transaction.deadlines().hurry(cause.saga_id, name, now);
+        if (!transaction.deadlines().hurry(cause.saga_id, name, now).empty())
+          transaction.idempotency().put({{proof_of_result(cause.id), {.status = 200}}}, call_retention_without_end);
       });
-}
-
-bool StepCalls::is_withdrawal_closed() const {
-  return run_.cause.withdraws && std::ranges::any_of(records_, &CallRecord::handed_over);
 }
 
 }  // namespace quadrille::runtime

@@ -206,7 +206,8 @@ void StepRunner::log(detail::LogLevel level, std::string_view text) const {
 
 void StepRunner::send(detail::OutsideCall& call) {
   if (call.older) return call.older(&older());
-  if (!call.is_read && calls_.is_withdrawal_closed()) return answer_closed_withdrawal(call);
+  if (!call.is_read && is_too_late_to_withdraw_)
+    throw Error(Disposition::park, "the withdrawal was not sent again, because the success has arrived");
   if (!call.is_read && (only_compares() || admission_.ruling().is_late) && answer_from_earlier_run(call)) return;
   if (only_compares() && !call.is_read)
     throw Error(Disposition::park,

@@ -36,6 +36,11 @@ void StepRunner::withdraw_pending(const detail::StepCode& code, const Message* o
 
 void StepRunner::retry_withdrawal(const detail::StepCode& code) {
   const auto* finisher = contract::finisher_of(run_.part.declared(), run_.step);
+  const auto is_late_success = [&](const history::Fact& fact) {
+    return finisher != nullptr && fact.type->name == finisher->late && fact.cause_id == run_.cause.id;
+  };
+  is_too_late_to_withdraw_ = std::ranges::any_of(admission_.facts(), is_late_success) &&
+                             std::ranges::none_of(run_.journal.calls.records, &CallRecord::has_answer);
   for (const auto& fact : admission_.facts())
     if (fact.id == run_.cause.id && finisher != nullptr && code.withdraw)
       return withdraw(code, run_.part.step(finisher->name), fact);
@@ -70,7 +75,7 @@ void StepRunner::withdraw(const detail::StepCode& code, const PlannedStep& finis
       const bool is_final = known != nullptr && known->disposition() == Disposition::park;
       const bool is_refused = is_final && (begun_calls_ > earlier_calls || lacks_reference);
       if (calls_.is_stopped() || has_database_error_ || (cause.withdraws && !is_refused)) throw;
-      if (is_refused && (calls_.is_withdrawal_closed() || lacks_reference)) return done;
+      if (is_refused && (is_too_late_to_withdraw_ || lacks_reference)) return done;
       log(detail::LogLevel::warn,
           "the withdrawal of " + pending.type->short_name +
               (is_refused ? " was refused, and `quadrille calls list` shows it until the result arrives: "
@@ -85,13 +90,6 @@ void StepRunner::withdraw(const detail::StepCode& code, const PlannedStep& finis
     }
   });
   is_withdrawing_ = false;
-}
-
-/// The function still runs, so that its changes before the refused call commit once.
-void StepRunner::answer_closed_withdrawal(detail::OutsideCall& call) {
-  if (!earlier_calls_) earlier_calls_ = run_.journal.calls.records;
-  if (!StepCalls::take_answer(*earlier_calls_, call))
-    throw Error(Disposition::park, "the withdrawal was not sent again, because the result has arrived");
 }
 
 }  // namespace quadrille::runtime

@@ -120,5 +120,25 @@ TEST_F(LaterResults, RefusedWithdrawalIsListedUntilTheResultArrives) {
   EXPECT_EQ(total("before"), "2");
 }
 
+TEST_F(LaterResults, WithdrawalRunsToItsEndAfterTheFailureHasArrived) {
+  garage_.withdraw = [this](Step& step) {
+    step.call("withdraw", [](const std::string&) {});
+    step.call("mail", [&](const std::string&) {
+      if (++garage_.captures % 2 == 1) throw quadrille::RetryAfter(std::chrono::hours(1), "too many requests");
+      if (step.key() == "refused") throw quadrille::Error(quadrille::Disposition::park, "it has failed");
+    });
+    step.give("after", 1);
+  };
+  start(garage_);
+  for (const std::string id : {"accepted", "refused"}) {
+    book(id);
+    post("/cancel", {{"id", id}});
+    ASSERT_TRUE(records(id, "Dropped"));
+    notify(id, "failed");
+    EXPECT_THAT(listed(), ::testing::IsEmpty());
+  }
+  EXPECT_EQ(total("after"), "1");
+}
+
 }  // namespace
 }  // namespace hire
