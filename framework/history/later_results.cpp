@@ -18,6 +18,8 @@ Ruling Rules::judge_finish(const contract::Step& step, const Scope& scope, std::
     if (is_own_result && is_by(fact, first)) immediate = &fact;
     if (is_own_result && !fact.type->failure)
       return {.forbids = Rule::first_wins, .because = &fact, .immediate = immediate};
+    ruling.has_failed |=
+        fact.type->failure && plans_.at(&step).emits.contains(fact.type) && fact.scope.mark(id) == scope.mark(id);
     const bool has_started_again = fact.step == &first && fact.mark > scope.mark(id);
     if (has_started_again || (is_own_result && !step.leaves_open(*fact.type))) ruling = {Rule::first_wins, &fact};
   }

@@ -42,6 +42,7 @@ struct Ruling {
   bool is_unassigned = false;  ///< an item of a fan-out undoes something, but no event is known to be this item's
   /// The step finishes another one, but the saga has gone on without its result. It runs, and a success is undone.
   bool is_late = false;
+  bool has_failed = false;          ///< its wait has a failure that leaves it open, so only a success is news
   const Fact* immediate = nullptr;  ///< of a step that finishes another one: the result that has made the wait needless
   std::vector<const Fact*> to_withdraw{};    ///< of a compensation or a rival: the pending events without a result
   const Fact* may_have_postponed = nullptr;  ///< the compensation's own second choice has led straight back to it

@@ -15,7 +15,7 @@ MessagePtr StepRunner::run_after_wait(const Message& notice, const std::function
     return nullptr;
   };
   run_.database.begin_tentative();
-  if (!admission_.ruling().is_late) {
+  if (admission_.verdict() == StepAdmission::Verdict::forbidden) {
     objection_ = compare(notice, code);
     return discard();
   }
@@ -59,7 +59,7 @@ bool StepRunner::answer_from_earlier_run(detail::OutsideCall& call) {
 MessagePtr StepRunner::as_late(MessagePtr outcome) const {
   const auto& event = detail::unwrapped(*outcome);
   if (&event == outcome.get() || run_.part.event_type(std::string(event.GetTypeName())).failure) return nullptr;
-  if (event.GetTypeName() == run_.step.late) return outcome;
+  if (event.GetTypeName() == run_.step.late || !admission_.ruling().is_late) return outcome;
   MessagePtr converted(outcome->New());
   auto& late = *converted->GetReflection()->MutableMessage(
       converted.get(), contract::field_of_type(*converted->GetDescriptor(), run_.step.late));

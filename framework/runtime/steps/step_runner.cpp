@@ -39,11 +39,11 @@ bool lets_clients_cancel(const google::protobuf::FileDescriptor& contract) {
 MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigger, Step& step,
                            const detail::StepCode& code) {
   const auto run_step = [&] { return run_code(entry, trigger, step, code); };
-  const bool is_wait_over = !step_of(entry).finishes.empty() &&
-                            (admission_.verdict() == StepAdmission::Verdict::forbidden || admission_.ruling().is_late);
+  follows_result_ = !step_of(entry).finishes.empty() && (admission_.verdict() == StepAdmission::Verdict::forbidden ||
+                                                         admission_.ruling().is_late || admission_.ruling().has_failed);
   if (run_.cause.withdraws) {
     retry_withdrawal(code);
-  } else if (is_wait_over) {
+  } else if (follows_result_) {
     auto outcome = run_after_wait(trigger, run_step);
     const auto& ruling = admission_.ruling();
     const bool has_result =
@@ -208,7 +208,7 @@ void StepRunner::send(detail::OutsideCall& call) {
   if (call.older) return call.older(&older());
   if (!call.is_read && is_too_late_to_withdraw_)
     throw Error(Disposition::park, "the withdrawal was not sent again, because the success has arrived");
-  if (!call.is_read && (only_compares() || admission_.ruling().is_late) && answer_from_earlier_run(call)) return;
+  if (!call.is_read && follows_result_ && answer_from_earlier_run(call)) return;
   if (only_compares() && !call.is_read)
     throw Error(Disposition::park,
                 "step " + run_.step.name +

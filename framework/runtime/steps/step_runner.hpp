@@ -90,13 +90,13 @@ class StepRunner final : public detail::Runner {
   [[nodiscard]] MessagePtr pass_on(const detail::StepEntry& entry, const Message& trigger);
 
   // later_results.cpp
-  /// Runs a step that finishes another one, although the wait is over. Null if nothing of that run remains.
+  /// Runs a step that finishes another one, after a result or the end of its wait. Null if nothing of that run remains.
   [[nodiscard]] MessagePtr run_after_wait(const Message& notice, const std::function<MessagePtr()>& code);
   /// Runs the step under only_compares(). Returns the objection to its notice.
   [[nodiscard]] std::string compare(const Message& notice, const std::function<MessagePtr()>& code);
   /// False if no earlier run of the same wait has made this call.
   [[nodiscard]] bool answer_from_earlier_run(detail::OutsideCall& call);
-  /// Turns a success into the step's late event. Null for any other outcome.
+  /// Turns a success into the step's late event, if it is late. Null for any other outcome.
   [[nodiscard]] MessagePtr as_late(MessagePtr outcome) const;
   /// Calls the compensation of `finisher` for the success in `late`.
   void undo_late(const contract::Step& finisher, const Message& late, const detail::StepCode& code);
@@ -114,6 +114,7 @@ class StepRunner final : public detail::Runner {
   std::optional<std::size_t> undone_index_;
   bool has_code_ = true;
   bool has_nothing_new_ = false;
+  bool follows_result_ = false;  ///< see run_after_wait()
   bool is_discarded_ = false;
   bool has_lost_answer_ = false;
   bool is_withdrawing_ = false;

@@ -180,6 +180,22 @@ TEST_F(OrWaits, OnlyTheCurrentTryOfALoopCounts) {
   EXPECT_THAT(effects, ElementsAre("withdraw ch_1", "withdraw ch_2", "ch_1", "ch_2"));
 }
 
+TEST_F(OrWaits, RepeatedFailureDoesNotForkALoop) {
+  struct Failing : Retrying {
+    using Retrying::Retrying;
+    FinishChargeResult finish_charge(const pending_retry::Notice& notice, Step&) override {
+      return quadrille::from<pending_retry::Declined>(notice);
+    }
+  };
+  system.add<Invoices>().add(std::make_unique<Failing>(effects));
+  system.when(message<pending_retry::IssueInvoice>("id: '1'"));
+  system.away("invoices");
+  EXPECT_EQ(answer<pending_retry::Notice>(system, "charge_id: 'ch_1'"), "accepted");
+  EXPECT_THAT(answer<pending_retry::Notice>(system, "charge_id: 'ch_1'"), HasSubstr("nothing new"));
+  system.back("invoices").advance(1min);
+  EXPECT_EQ(system.count<pending_retry::Pending>(), 2);
+}
+
 TEST_F(OrWaits, OrchestratorWaitsAndItsResendsBeginNoSecondWait) {
   namespace trips = pending_orchestrated;
   add_trips(system, effects);
