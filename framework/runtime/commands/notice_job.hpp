@@ -39,6 +39,9 @@ class NoticeJob final : public CommandJob {
   void request(RowRequest& rows) override;
   [[nodiscard]] bool admit(JobRows& rows) override;
   void record(JobRows& rows, bool admitted) override;
+  [[nodiscard]] bool is_retried_by_operator() const override {
+    return notice_.message.stuck && notice_.message.attempts == 0;
+  }
   void cancelled() override {}
   void finished() override;
   [[nodiscard]] const std::string& polled_id() const override { return notice_.message.message_id; }

@@ -85,18 +85,25 @@ std::string checked_answer(const CallRecord& call, const std::string& answer) {
 /// Retries the call's own job, and the messages that have stopped for the call.
 void wake_steps(Transaction& transaction, const std::string& participant, const CallRecord& call, TimePoint now) {
   constexpr std::size_t max_messages = 100;
+  const auto wake = [&](const std::string& queue, const std::string& id) {
+    auto message = transaction.pending().find_waiting(queue, id);
+    if (!message) return false;
+    message->state = Waiting::retry;
+    message->attempts = 0;
+    message->due_at = TimePoint{};
+    transaction.pending().put_waiting(queue, std::span(&*message, 1));
+    return true;
+  };
+  const auto notices = notice_queue(participant);
+  for (const auto& notice : transaction.pending().list(notices, {.saga_id = call.saga_id, .stuck = true}, max_messages))
+    if (notice.step == call.step) wake(notices, notice.message_id);
   std::set<std::string> ids;
   for (const auto& message : transaction.pending().list(
            participant, {.saga_id = call.saga_id, .reason = call.key(), .stuck = true}, max_messages))
     ids.insert(message.message_id);
   if (call.is_pending() || !call.command_hash.empty()) ids.insert(call.job);
   for (const auto& id : ids) {
-    if (auto message = transaction.pending().find_waiting(participant, id)) {
-      message->state = Waiting::retry;
-      message->attempts = 0;
-      message->due_at = TimePoint{};
-      transaction.pending().put_waiting(participant, std::span(&*message, 1));
-    } else if (id == call.job) {
+    if (!wake(participant, id) && id == call.job) {
       transaction.deadlines().hurry(call.saga_id, call.command_hash.empty() ? call.step : resume_timer_of(call.step),
                                     now, 1);
     }

@@ -1,5 +1,6 @@
 // The rules for waits and cancellations, on steps that have SQL, resources and calls.
 #include "garage.hpp"
+#include "runtime/control/acts.hpp"
 
 namespace hire {
 namespace {
@@ -138,6 +139,22 @@ TEST_F(LaterResults, WithdrawalRunsToItsEndAfterTheFailureHasArrived) {
     EXPECT_THAT(listed(), ::testing::IsEmpty());
   }
   EXPECT_EQ(total("after"), "1");
+}
+
+TEST_F(LaterResults, SettlingACallRetriesItsParkedNotice) {
+  garage_.paid = [](Charged charged, Step& step) {
+    if (!step.call("capture", [](const std::string&) { return false; }))
+      throw quadrille::Error(quadrille::Disposition::park, "not captured");
+    return charged;
+  };
+  start(garage_);
+  book("1");
+  notify("1", "paid");
+  EXPECT_THAT(parked(), HasSubstr("not captured"));
+  const quadrille::SystemClock clock;
+  quadrille::runtime::Acts acts(*store_, clock, {"garage", "contract"}, {"operator", "it is captured"});
+  EXPECT_TRUE(acts.settle_call(as_owner("SELECT name FROM quadrille.calls WHERE step = 'FinishCharge'"), "true"));
+  EXPECT_TRUE(records("1", "Charged"));
 }
 
 }  // namespace
