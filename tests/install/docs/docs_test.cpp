@@ -125,6 +125,29 @@ TEST(Pages, HaveATestForEachGuaranteeAndThreat) {
   EXPECT_GT(count, 30U);
 }
 
+TEST(ApiReference, ListsEachPublicFunction) {
+  const std::map<std::string, std::string> headers{{"Step", "step.hpp"},
+                                                   {"Edge", "edge.hpp"},
+                                                   {"Provider", "provider.hpp"},
+                                                   {"ProviderAnswer", "provider.hpp"},
+                                                   {"Scenario", "testing.hpp"},
+                                                   {"Choreography", "testing/choreography.hpp"},
+                                                   {"FakeProvider", "testing/provider.hpp"},
+                                                   {"Database", "testing/database.hpp"}};
+  const auto matches = [](const std::string& text, const std::string& first, const char* last, const char* pattern) {
+    const auto rest = text.substr(text.find(first)).substr(first.size());
+    const auto part = rest.substr(0, rest.find(last));
+    const std::regex name(pattern);
+    return std::set<std::string>(std::sregex_token_iterator(part.begin(), part.end(), name, 1),
+                                 std::sregex_token_iterator());
+  };
+  for (const auto& [type, header] : headers)
+    EXPECT_EQ(matches(content(pages() / "reference/api.md"), "\n## " + type + "\n", "\n## ", R"([|,] `(\w+)[<(])"),
+              matches(content(source / "framework/include/quadrille" / header), "\nclass " + type + " ",
+                      "\n private:", R"(\n  [^ /\n][^(=\n]* ([a-z_]+)\()"))
+        << type;
+}
+
 TEST(ApiReference, IsMadeWithoutWarnings) {
   const embedded::TemporaryFolder folder;
   const auto answer =
