@@ -71,6 +71,7 @@ struct Provider::Impl {
     if (!stand_in && !endpoint.is_connected()) stand_in = detail::ProviderStandIn::of_this_thread();
     if (stand_in) {
       auto request = expected.request;
+      request.has_key = sends_key();
       request.receive = [&](const detail::ProviderReply& reply) {
         provider::Exchange exchange{.may_have_arrived = true, .status = reply.status, .body = reply.body};
         for (const auto& [header, value] : reply.headers) exchange.headers[lower_case(header)] = value;
@@ -103,9 +104,11 @@ struct Provider::Impl {
                                                                               : outcome.answer();
   }
 
+  [[nodiscard]] bool sends_key() const { return !options.key_header.empty() || !options.key_member.empty(); }
+
   void require_safe_resend(const runtime::StepRunner* runner, const Request& request) const {
-    if (!options.key_header.empty() || !options.key_member.empty() || options.at_most_once || request.method == "PUT" ||
-        request.method == "DELETE" || runner == nullptr || runner->context().step.resend_within)
+    if (sends_key() || options.at_most_once || request.method == "PUT" || request.method == "DELETE" ||
+        runner == nullptr || runner->context().step.resend_within)
       return;
     throw Error(Disposition::park,
                 request.name +

@@ -109,7 +109,8 @@ std::string FakeProvider::receive(const Request& request) {
   if (const auto late = late_.extract(key)) apply(late.mapped());
   const auto now = age_ + (clock_ ? clock_() : std::chrono::milliseconds());
   auto& known = keys_.try_emplace(key, Key{text, now}).first->second;
-  if (limits.key_lifetime && now - known.since >= *limits.key_lifetime && !known.is_looked_up) known = {text, now};
+  const bool has_expired = limits.key_lifetime && now - known.since >= *limits.key_lifetime;
+  if ((has_expired || request.ignores_key) && !known.is_looked_up) known = {text, now};
   known.recorded = request.recorded;
   if (known.request != text && limits.compares_requests)
     throw Error(Disposition::park,
@@ -118,12 +119,14 @@ std::string FakeProvider::receive(const Request& request) {
     dropped_.insert("'" + text + "' was dropped, because '" + known.request + "' has the same key " + key);
   if (!known.answer) {
     known.has_failed = limits.repeats_errors && fault == Fault::lose_answer;
-    if (fault == Fault::apply_late)
+    if (fault == Fault::apply_late) {
       late_.emplace(key, request);
-    else if (fault == Fault::decline && request.entry.is_charge)
+    } else if (fault == Fault::decline && request.entry.is_charge && !refuses_duplicate(request)) {
       known.answer = "";
-    else
+      if (request.resource && !request.resource->members.unique.empty()) resources_.push_back(*request.resource);
+    } else {
       apply(request);
+    }
   }
   if (fault == Fault::lose_answer || fault == Fault::apply_late || (known.has_failed && !known.is_looked_up))
     throw Unknown(text);
@@ -131,6 +134,10 @@ std::string FakeProvider::receive(const Request& request) {
 }
 
 void FakeProvider::apply(const Request& request) {
+  if (refuses_duplicate(request)) {
+    keys_.at(request.entry.key).answer = "";
+    return;
+  }
   auto entry = request.entry;
   entry.id = (entry.is_charge ? "ch_" : "op_") + std::to_string(ledger_.size() + 1);
   keys_.at(entry.key).answer = entry.id;
@@ -140,6 +147,7 @@ void FakeProvider::apply(const Request& request) {
     if (request.kind == Route::Kind::hold) held_.insert(entry.id);
     if (!request.name.empty()) aliases_[request.name] = entry.id;
     if (request.has_notice) notified_.push_back(entry.id);
+    if (request.resource) resources_.emplace_back(*request.resource).id = entry.id;
     return ledger_.push_back(std::move(entry));
   }
   auto* charge = find_entry(request.reverses);

@@ -126,14 +126,6 @@ FakeProvider::Route FakeProvider::route_of(const detail::ProviderRequest& reques
   refuse_request(request, "say what it does with charges(\"" + path + "\"), refunds(...) or sends(...)");
 }
 
-std::string FakeProvider::answer_read(const detail::ProviderRequest& request) {
-  const std::scoped_lock lock(mutex_);
-  for (const auto& path : {request.target, request.target.substr(0, request.target.find('?')), request.pattern})
-    if (const auto read = reads_.find(path); read != reads_.end())
-      return read->second.value_or(std::string(detail::missing_word));
-  refuse_request(request, "give it a body with answers(\"" + request.pattern + "\", BODY)");
-}
-
 FakeProvider::Request FakeProvider::request_for(const std::string& key, const detail::ProviderRequest& request,
                                                 const Route& route) {
   const auto& names = route.members;
@@ -154,6 +146,18 @@ FakeProvider::Request FakeProvider::request_for(const std::string& key, const de
     sent.entry.is_charge = true;
     sent.is_pending = !names.pending.empty();
     if (names.amount.empty() && !request.values.empty()) sent.name = request.values.back();
+    Resource resource{.pattern = request.pattern, .values = request.values, .body = request.members, .members = names};
+    if (!names.unique.empty()) {
+      const auto* value = find_member(body, names.unique);
+      if (value == nullptr) refuse_request(request, "it has no '" + names.unique + "'; correct {.unique = NAME}");
+      sent.name = scalar_text(*value);
+      resource.identity = request.target + " " + sent.name;
+    } else if (!request.has_key && request.method == "POST" && names.decline_status == 409) {
+      resource.identity = request.text;
+    }
+    // A step may resend to any other provider without keys only if that one recognises the request by its content.
+    sent.ignores_key = !request.has_key && !resource.identity.empty();
+    sent.resource = std::move(resource);
   } else if (route.kind != Route::Kind::send) {
     const auto* charge = find_member(body, names.charge);
     if (charge == nullptr && request.values.empty())
@@ -181,7 +185,10 @@ bool FakeProvider::reports_progress(const std::string& key) {
 
 std::string FakeProvider::answer_client(const std::string& key, const detail::ProviderRequest& request) {
   if (const auto response = next_response(request)) return request.receive(*response);
-  if (key.empty()) return answer_read(request);
+  if (key.empty()) {
+    if (auto answer = answer_read(request)) return std::move(*answer);
+    refuse_request(request, "give it a body with answers(\"" + request.pattern + "\", BODY), or use finds(...)");
+  }
   auto route = route_of(request);
   const bool has_notice = !route.members.pending.empty();
   if (has_notice && is_paid_at_once_ && is_paid_at_once_(request.text)) route.members.pending.clear();

@@ -45,6 +45,7 @@ struct ProviderRequest {
   std::string text;                 ///< identifies the call
   /// Treats a reply as the client treats one from the network: returns the answer as it is recorded, or throws.
   std::function<std::string(const ProviderReply&)> receive;
+  bool has_key = true;  ///< the client sends its idempotency key
 };
 
 /// Answers in place of the network while it lives: for the providers that it serves, and for all others on the thread

@@ -79,6 +79,9 @@ class FakeProvider {
     bool partial = false;                          ///< a refund or capture may have a smaller amount
     int decimals = 0;       ///< the ledger counts in these decimal places; an amount with a point has at least two
     std::string pending{};  ///< of a charge that finishes later: the rest of its answer, in place of `success`
+    /// Of a request that creates something: a duplicate of its value gets the decline. With a `decline_status` of 409,
+    /// so does the repeated POST of a client without keys.
+    std::string unique{};
   };
   /// These say what a Provider's request to `path` does. Write the path as the step does, with its `{}`. A method
   /// may precede it, as in "DELETE /records/{}".
@@ -104,6 +107,10 @@ class FakeProvider {
   /// Provider::get() receives this body for `path`, or is_missing() without one. A path with its values precedes one
   /// with `{}`.
   FakeProvider& answers(const std::string& path, std::optional<std::string> body);
+  /// Provider::get() of `path` searches what the requests to `created_at` have made. The `{}` in `body` becomes the
+  /// matches. Outside an array, it is the newest match, or is_missing(). A get of `created_at` with a query, or with
+  /// one more `/{}`, needs no declaration. answers() takes precedence.
+  FakeProvider& finds(const std::string& path, const std::string& created_at, std::string body = "{}");
   /// Answers this Provider on every thread, as a Runtime needs it, and ahead of any other FakeProvider.
   template <class Client>
     requires requires(Client& client) { client.connect_to(""); }
@@ -141,6 +148,20 @@ class FakeProvider {
     enum class Kind : std::uint8_t { charge, refund, send, hold, capture, release, withdrawal } kind;
     Members members;
   };
+  /// What a Provider's charge has made, for look-ups and duplicates.
+  struct Resource {
+    std::string pattern;
+    std::vector<std::string> values;
+    std::string body;
+    Members members;
+    std::string identity{};  ///< equal for duplicates; empty if the provider accepts those
+    std::string id{};        ///< empty if it is another client's, which has caused a decline
+    bool has_refused_duplicate = false;
+  };
+  struct Search {
+    std::string created_at;
+    std::string body;
+  };
   struct Request {
     Entry entry;
     std::string reverses{};                                        ///< or captures
@@ -152,6 +173,8 @@ class FakeProvider {
     bool is_pending = false;
     bool has_notice = false;
     bool is_declined_if_paid = false;  ///< of a withdrawal
+    std::optional<Resource> resource{};
+    bool ignores_key = false;
   };
   struct Key {
     std::string request;
@@ -168,7 +191,11 @@ class FakeProvider {
   [[nodiscard]] static Members usual_members() { return {}; }
   FakeProvider& add_route(const std::string& path, Route route);
   [[nodiscard]] Route route_of(const detail::ProviderRequest& request);
-  [[nodiscard]] std::string answer_read(const detail::ProviderRequest& request);
+  [[nodiscard]] std::optional<std::string> answer_read(const detail::ProviderRequest& request);
+  [[nodiscard]] std::optional<Search> search_for(const detail::ProviderRequest& request) const;
+  /// The resource as JSON, or an empty text if the request does not find it.
+  [[nodiscard]] std::string show(const Resource& resource, const detail::ProviderRequest& request);
+  [[nodiscard]] bool refuses_duplicate(const Request& request);
   [[nodiscard]] std::string answer_client(const std::string& key, const detail::ProviderRequest& request);
   [[nodiscard]] static Request request_for(const std::string& key, const detail::ProviderRequest& request,
                                            const Route& route);
@@ -206,6 +233,8 @@ class FakeProvider {
   std::multimap<std::string, Response> responses_;
   std::map<std::string, Route> routes_;
   std::map<std::string, std::optional<std::string>> reads_;
+  std::map<std::string, Search> searches_;
+  std::vector<Resource> resources_;
   detail::ProviderStandIn stand_in_{
       [this](const std::string& key, const detail::ProviderRequest& request) { return answer_client(key, request); }};
 };
