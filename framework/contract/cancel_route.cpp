@@ -58,6 +58,7 @@ std::set<const Step*> CancelRoute::steps_after(const std::string& first, const S
       for (const auto& step : participant.steps) {
         const auto* arming = step.timeout ? participant.find_step(step.timeout->armed_by) : nullptr;
         auto causes = arming != nullptr ? arming->emits() : step.triggers;
+        if (arming != nullptr && !arming->pending.empty() && step.is_rival_of(*arming)) causes = {arming->pending};
         causes.insert(causes.end(), step.continues.begin(), step.continues.end());
         if (std::ranges::find_first_of(causes, events) == causes.end() ||
             (!step.sagas.empty() && std::ranges::count(step.sagas, saga_.name()) == 0))

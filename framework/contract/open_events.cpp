@@ -117,4 +117,35 @@ void add_implied_open_events(const google::protobuf::FileDescriptor& file, Model
         if (step.full_name() == name && (with_reminders || step.kind == v1::PIVOT)) step.open_events.push_back(event);
 }
 
+std::set<std::string> round_ending_events(const Model& model, const Step& pivot, const Step& step) {
+  if (pivot.kind != v1::PIVOT || pivot.open_events.empty() || !pivot.finishes.empty()) return {};
+  const auto is_in_file = [&](const Step& other) { return other.location.file == pivot.location.file; };
+  const Paths all(model, is_in_file);
+  auto leading_back = all.before({Paths::node_of(pivot)});
+  const auto begins_round = [&](const Step* other) {
+    return other->is_rival_of(pivot) && std::ranges::any_of(other->emits(), [&](const std::string& name) {
+             return leading_back.contains(name) && !other->leaves_open(model.events.at(name));
+           });
+  };
+  const auto is_of_its_wait = [&](const Step& other) {
+    return other.finishes == pivot.name || (!pivot.pending.empty() && other.is_rival_of(pivot) && other.timeout &&
+                                            other.timeout->armed_by == pivot.name);
+  };
+  const auto is_of_all_rounds = [&](const Step* other) {
+    return other->is_rival_of(pivot) && other->kind != v1::OBSERVER && !begins_round(other) && !is_of_its_wait(*other);
+  };
+  if (std::ranges::none_of(all.steps(), is_of_all_rounds) || (!begins_round(&step) && !is_of_its_wait(step))) return {};
+  // While the next round waits for a person or a timer, the failed one may still succeed.
+  if (std::ranges::none_of(all.steps(), begins_round)) {
+    const Paths immediate(model, [&](const Step& other) { return is_in_file(other) && !other.triggers.empty(); });
+    leading_back = immediate.before({Paths::node_of(pivot)});
+  }
+  std::set<std::string> events;
+  for (const auto& name : pivot.emits())
+    if (leading_back.contains(name) && pivot.is_result(name) && pivot.leaves_open(model.events.at(name)) &&
+        std::ranges::count(pivot.continues, name) + std::ranges::count(step.continues, name) == 0)
+      events.insert(name);
+  return events;
+}
+
 }  // namespace quadrille::contract

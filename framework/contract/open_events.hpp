@@ -4,6 +4,8 @@
 
 #include <google/protobuf/descriptor.h>
 
+#include <set>
+
 namespace quadrille::contract {
 
 /// The events that win no race although no `leaves_open` names them, because their saga could not go on if they did:
@@ -14,5 +16,9 @@ namespace quadrille::contract {
 /// Adds them to those steps that the model has. A released program may rely on another file to act on a timer's event,
 /// so the older base classes run without implied reminders.
 void add_implied_open_events(const google::protobuf::FileDescriptor& file, Model& model, bool with_reminders = true);
+
+/// A pivot in a loop leaves an event open for a rival of all rounds, such as a cancellation. Returns the events of that
+/// kind which still decide against `step`, because it belongs to one round. `model` needs the pivot's whole file.
+[[nodiscard]] std::set<std::string> round_ending_events(const Model& model, const Step& pivot, const Step& step);
 
 }  // namespace quadrille::contract
