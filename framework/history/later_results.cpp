@@ -21,7 +21,8 @@ Ruling Rules::judge_finish(const contract::Step& step, const Scope& scope, std::
     ruling.has_failed |=
         fact.type->failure && plans_.at(&step).emits.contains(fact.type) && fact.scope.mark(id) == scope.mark(id);
     const bool has_started_again = fact.step == &first && fact.mark > scope.mark(id);
-    if (has_started_again || (is_own_result && !step.leaves_open(*fact.type))) ruling = {Rule::first_wins, &fact};
+    const bool is_final = !step.leaves_open(*fact.type) || plans_.at(&step).decisions.contains(fact.type);
+    if (has_started_again || (is_own_result && is_final)) ruling = {Rule::first_wins, &fact};
   }
   if (ruling.forbids != Rule::none && !step.late.empty()) ruling = {.is_late = true};
   ruling.immediate = immediate;

@@ -1,6 +1,7 @@
 #include "history/rules.hpp"
 
 #include "contract/identity.hpp"
+#include "contract/open_events.hpp"
 #include "contract/timers.hpp"
 #include "contract/waits.hpp"
 
@@ -53,6 +54,7 @@ Rules::Rules(const contract::Model& model, const contract::Participant& particip
     : model_(model), participant_(participant) {
   for (const auto& step : participant.steps) plans_[&step];
   if (participant.orchestration) return;  // its state machine decides
+  const auto& surroundings = whole_file == nullptr ? model : *whole_file;
   Types relevant;
   for (const auto& step : participant.steps) {
     auto& plan = plans_.at(&step);
@@ -65,11 +67,14 @@ Rules::Rules(const contract::Model& model, const contract::Participant& particip
           plan.ends.insert(role.saga());
       }
     plan_rivals(step, plan);
+    for (const auto& pivot : participant.steps)
+      for (const auto& name : contract::round_ending_events(surroundings, pivot, step))
+        plan.decisions.insert(&model.events.at(name));
     for (const auto& name : step.stops) plans_.at(participant.find_step(name)).stopped_by.push_back(&step);
     if (!step.stops.empty()) relevant.insert(plan.emits.begin(), plan.emits.end());
     if (!step.pending.empty()) with_payload_.insert(&model.events.at(step.pending));
     if (!step.finishes.empty()) with_payload_.insert(plan.emits.begin(), plan.emits.end());
-    plan.loop = contract::undo_loop(whole_file == nullptr ? model : *whole_file, step);
+    plan.loop = contract::undo_loop(surroundings, step);
     relevant.insert(plan.decisions.begin(), plan.decisions.end());
     for (const auto& [decision, events] : plan.reopened_by) relevant.insert(events.begin(), events.end());
     if (step.is_commanded) with_payload_.insert(plan.decisions.begin(), plan.decisions.end());

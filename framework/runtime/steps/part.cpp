@@ -81,7 +81,10 @@ Part::Part(Participant& participant, const std::map<std::string, std::chrono::mi
                                          " has or_waits, which the older base classes do not support; derive from steps::Name");
   contract::add_implied_open_events(*participant.contract().file(), model_, steps_obey_rules_);
   contract::Model whole_file;
-  if (std::ranges::any_of(declared().steps, contract::may_end_a_loop))
+  const auto depends_on_loops = [](const contract::Step& step) {
+    return contract::may_end_a_loop(step) || (step.kind == v1::PIVOT && !step.open_events.empty());
+  };
+  if (std::ranges::any_of(declared().steps, depends_on_loops))
     whole_file = contract::read(std::vector{participant.contract().file()}).model;
   rules_ = std::make_unique<history::Rules>(model_, declared(), &whole_file);
   participant.upcasters(upcasters_);
