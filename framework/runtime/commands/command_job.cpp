@@ -1,6 +1,7 @@
 #include "runtime/commands/command_job.hpp"
 
 #include "contract/identity.hpp"
+#include "contract/query_timeout.hpp"
 #include "core/key.hpp"
 #include "core/scope.hpp"
 #include "core/sql_shape.hpp"
@@ -219,6 +220,17 @@ bool CommandJob::join_saga(JobRows& rows) {
       return true;
     refusal_ = cancel_response(result, about.key, cause_.saga_id);
     return false;
+  }
+  // A query has no compensation, so no message tells this participant that the orchestrator has given up.
+  if (wait_.state == Wait::State::open && step_.declared->finishes.empty() && !request_.webhook &&
+      request_.notice == CommandRequest::Notice::no && !has_earlier_attempt_) {
+    const auto& part = context_.part;
+    const auto timeout =
+        contract::reply_timeout(*part.participant().contract().file(), part.declared(), *step_.declared);
+    if (timeout && rows.now > wait_.opened_at + *timeout) {
+      wait_.state = Wait::State::over;
+      wait_.ended_by = "the orchestrator's timeout";
+    }
   }
   if (wait_.state == Wait::State::open || step_.declared->wait_is_inferred) return true;
   if (wait_.state == Wait::State::over) {

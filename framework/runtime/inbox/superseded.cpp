@@ -1,7 +1,6 @@
 #include "runtime/inbox/superseded.hpp"
 
-#include "contract/durations.hpp"
-#include "contract/orchestration.hpp"
+#include "contract/query_timeout.hpp"
 #include "core/envelope.hpp"
 #include "runtime/common/import_headers.hpp"
 #include "runtime/steps/step_admission.hpp"
@@ -25,18 +24,8 @@ Event event_of(const WaitingMessage& message) try { return to_event(message.mess
 /// The command is a query before the pivot, and its time is over. False if the participant's file lacks the
 /// orchestrator.
 bool has_timed_out(const Part& part, const Event& command, TimePoint now) {
-  const auto& file = *part.participant().contract().file();
-  for (int s = 0; s < file.service_count(); ++s) {
-    const auto& service = *file.service(s);
-    for (int m = 0; service.options().HasExtension(v1::orchestration) && m < service.method_count(); ++m) {
-      const auto& option = service.method(m)->options().GetExtension(v1::step);
-      if (option.kind() == v1::PIVOT) break;
-      const auto timeout = contract::to_milliseconds(option.timeout().after());
-      if (option.kind() == v1::QUERY && service.method(m)->input_type()->full_name() == command.type)
-        return now > command.recorded_at + (timeout.count() > 0 ? timeout : contract::usual_timeout);
-    }
-  }
-  return false;
+  const auto timeout = contract::query_timeout(*part.participant().contract().file(), command.type);
+  return timeout && now > command.recorded_at + *timeout;
 }
 
 }  // namespace

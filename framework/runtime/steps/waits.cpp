@@ -103,6 +103,7 @@ Wait find_wait(const Part& part, const PlannedStep& step, Transaction& transacti
       if (opens && is_its_round) {
         wait = {Wait::State::open, cause, ""};
         since_decision.clear();
+        wait.opened_at = event.recorded_at;
         can_resume = !rules.resumed_by.empty() && !resumed.contains(event.saga_id);
       } else if (concerns_wait && resumes && can_resume) {
         wait.state = Wait::State::open;

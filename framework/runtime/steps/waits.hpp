@@ -21,6 +21,7 @@ struct Wait {
   /// The step's success is recorded, and the step cannot run to tell whether its input only repeats that.
   bool has_succeeded = false;
   bool has_events = false;  ///< the aggregate exists
+  TimePoint opened_at{};
 };
 
 /// The aggregate for `value`, the content of the input's key field; empty for an unknown correlation value.
