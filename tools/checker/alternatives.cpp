@@ -1,8 +1,15 @@
 #include "checker/saga_flow.hpp"
+#include "contract/timers.hpp"
 
 #include <algorithm>
 
 namespace quadrille::checker {
+
+bool wins_with(const Graph& graph, Graph::Node step, Graph::Node event) {
+  return !graph.is_step(event) && graph.step(step).kind != v1::OBSERVER &&
+         !graph.step(step).leaves_open(graph.event(event)) &&
+         !contract::keeps_waiting(graph.model(), graph.step(step), graph.event(event));
+}
 
 Bits SagaFlow::possible(const std::function<bool(Graph::Node, Graph::Node)>& cut) const {
   const auto& nodes = saga_.nodes;
@@ -100,8 +107,15 @@ void SagaFlow::find_alternatives() {
           return to != chosen && !graph_.is_step(to) && !repeats(to) &&
                  std::ranges::count(group.events, graph_.event(to).name) > 0;
         };
-        separate(possible([&](auto from, auto to) { return from == node && to == chosen; }),
-                 possible([&](auto from, auto to) { return from == node && is_other(to); }));
+        const auto without_chosen = possible([&](auto from, auto to) { return from == node && to == chosen; });
+        separate(without_chosen, possible([&](auto from, auto to) { return from == node && is_other(to); }));
+        // An event may follow from another alternative and from a rival, like the failure of a callback and its timer.
+        const auto loses = [&](Graph::Node from, Graph::Node to) {
+          return is_rival(from) && !reaches(from, node) && !reaches(chosen, from) && wins_with(graph_, from, to);
+        };
+        if (wins_with(graph_, node, chosen) && std::ranges::any_of(steps_, is_rival))
+          separate(without_chosen,
+                   possible([&](auto from, auto to) { return (from == node && is_other(to)) || loses(from, to); }));
       }
   }
 }

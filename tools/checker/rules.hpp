@@ -35,6 +35,11 @@ struct Context {
   }
 };
 
+/// The name for a hint about `settles`: a step that finishes another one inherits the rivals of that one.
+[[nodiscard]] inline const std::string& written_name(const contract::Step& step) {
+  return step.finishes.empty() ? step.name : step.finishes;
+}
+
 // Wiring
 void check_wiring(const Context& context);    // QDR101 QDR102 QDR103 QDR109 QDR176
 void check_subjects(const Context& context);  // QDR104 QDR105 QDR106 QDR107 QDR108
@@ -55,7 +60,7 @@ void check_orchestration(const Context& context);  // QDR135 QDR136 QDR137 QDR13
 void check_cycles(const Context& context);      // QDR140 QDR141 QDR142 QDR143 QDR144
 void check_races(const Context& context);       // QDR133 QDR160 QDR161 QDR164 QDR165
 void check_timing(const Context& context);      // QDR116 QDR162 QDR163
-void check_late_steps(const Context& context);  // QDR112 QDR167
+void check_late_steps(const Context& context);  // QDR110 QDR112 QDR167
 // Data, holds, configuration, care
 void check_data(const Context& context);           // QDR150 QDR170 QDR171 QDR172 QDR177 QDR179
 void check_holds(const Context& context);          // QDR151 QDR152

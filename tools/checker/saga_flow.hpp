@@ -65,6 +65,8 @@ class SagaFlow {
   [[nodiscard]] bool settle_each_other(Graph::Node one, Graph::Node other) const;
   /// Every end that follows the failure hands the saga to a person, who decides what is undone.
   [[nodiscard]] bool only_gets_stuck(Graph::Node failure) const;
+  /// What can happen if the saga takes none of the edges that `cut` names. A join needs all of its events.
+  [[nodiscard]] Bits possible(const std::function<bool(Graph::Node from, Graph::Node to)>& cut) const;
   /// Outside the saga, or behind one of its ENDs: where searches of this saga stop.
   [[nodiscard]] bool outside(Graph::Node node) const { return !saga_.nodes.contains(node); }
 
@@ -75,8 +77,6 @@ class SagaFlow {
   void find_alternatives();
   /// The part of a split's branches that runs once, after a join has merged them.
   [[nodiscard]] Bits merged_after(const std::vector<Graph::Node>& split, const std::vector<Bits>& branches) const;
-  /// What can happen if the saga takes none of the edges that `cut` names. A join needs all of its events.
-  [[nodiscard]] Bits possible(const std::function<bool(Graph::Node from, Graph::Node to)>& cut) const;
 
   const Graph& graph_;
   const SagaView& saga_;
@@ -86,5 +86,8 @@ class SagaFlow {
   std::vector<Bits> beside_;
   std::vector<Bits> alternatives_;  ///< empty for a saga without joins and rivals
 };
+
+/// `event`, which follows the step, is an event that decides against the step's rivals.
+[[nodiscard]] bool wins_with(const Graph& graph, Graph::Node step, Graph::Node event);
 
 }  // namespace quadrille::checker

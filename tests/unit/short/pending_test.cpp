@@ -5,6 +5,7 @@
 #include "checker/load.hpp"
 #include "checker/report.hpp"
 #include "local_servers/embedded/child_process.hpp"
+#include "open_approval.steps.hpp"
 #include "patterns/checkout.hpp"
 #include "pending_retry.steps.hpp"
 #include "quadrille/testing/explore.hpp"
@@ -266,7 +267,8 @@ std::string findings_of(const std::string& name, const std::string& right = "", 
 }
 
 TEST(PendingContracts, AreSound) {
-  for (const auto* name : {"pending", "pending_pivot", "pending_orchestrated", "pending_retry"})
+  for (const auto* name :
+       {"pending", "pending_pivot", "pending_orchestrated", "pending_retry", "pending_loop", "pending_credit"})
     EXPECT_EQ(findings_of(name), "") << name;
   EXPECT_EQ(findings_of("pending", "rpc Refund(", R"(rpc Lapse(quadrille.v1.Timer) returns (Declined) {
     option (quadrille.v1.step) = { timeout { armed_by: "Charge" after { seconds: 60 } } settles: "Charge" reason: "late" };
@@ -279,6 +281,49 @@ TEST(PendingContracts, ACompensationClosesTheWaitOfACallbackWithoutBecomingItsRi
   // The cancellation stops only a command without an effect by itself.
   EXPECT_THAT(findings_of("callback", "kind: QUERY,", R"(compensated_by: "Release",)"),
               HasSubstr(R"(add stops: "Hear" to Release)"));
+}
+
+TEST(PendingContracts, ACompensationThatLosesToACallbackStallsItsSaga) {
+  const auto with = [](const std::string& option) {
+    return findings_of("callback", "(SeatReleased);", "(SeatReleased) { option (quadrille.v1.step)." + option + "; }");
+  };
+  EXPECT_THAT(with(R"(settles = "Hear")"), HasSubstr("stalls if the command CancelBooking leads to seats.Release"));
+  EXPECT_EQ(with(R"(stops = "Hear")"), "");
+}
+
+TEST(PendingContracts, AWaitAndItsTimerMayShareAFailure) {
+  EXPECT_EQ(findings_of("callback", R"(, cancel: "CancelBooking")"), "");
+  EXPECT_EQ(findings_of("pending_loop", R"("Declined", "Stopped")", R"("Declined", "Lapsed", "Stopped")"), "");
+}
+
+TEST(PendingContracts, AHintNamesTheStepThatTheAuthorWrote) {
+  const auto findings = findings_of("pending_pivot", "rpc Lapse(", R"(rpc Nudge(quadrille.v1.Timer) returns (Declined) {
+    option (quadrille.v1.step) = { kind: RETRIABLE timeout { armed_by: "Charge" after { seconds: 60 } } };
+  } rpc Lapse()");
+  EXPECT_THAT(findings, HasSubstr("name it in the settles of Charge"));
+}
+
+TEST(PendingContracts, AnOrchestratorsCancelCommandHasToCloseTheWaitForAPerson) {
+  EXPECT_EQ(findings_of("open_approval"), "");
+  EXPECT_THAT(
+      findings_of("open_approval", "86400 } };", R"(86400 } cancel: "Drop" }; message Drop { string id = 1; })"),
+      HasSubstr("manager.Decide is still accepted after the saga has been cancelled"));
+}
+
+struct AskingManager : open_approval::steps::Manager {
+  AskResult ask(const open_approval::RequestApproval&, Step&) override { return open_approval::Asked{}; }
+  DecideResult decide(const open_approval::Decision&, Step&) override { return open_approval::Approved{}; }
+};
+
+TEST(OrchestratedQuery, ADecisionAfterItsTimeoutIsRefused) {
+  Choreography system;
+  system.add<open_approval::steps::Claim>().add<AskingManager>();
+  const auto punctual = system.when(message<open_approval::FileClaim>("id: '1'"));
+  const auto late = system.when(message<open_approval::FileClaim>("id: '2'"));
+  EXPECT_EQ(answer<open_approval::Decision>(system.advance(59min), "id: '1'"), "accepted");
+  EXPECT_THAT(answer<open_approval::Decision>(system.advance(2min), "id: '2'"), HasSubstr("no longer waits"));
+  system.expect_state(punctual, SagaState::completed);
+  system.expect_state(late, SagaState::cancelled);
 }
 
 TEST(PendingContracts, ALateRefundHasTheResendWindowOfTheCompensation) {

@@ -225,7 +225,7 @@ class Changes {
     }
     if (old.null_safe && !now.null_safe)
       warning(now.location, {name}, name + " is no longer null_safe: it may still come before what it undoes",
-              "keep null_safe until the last saga that may need it has ended");
+              "keep it, or the timeout or cancel that implies it, until the last saga that may need it has ended");
     for (const auto& settled : old.settles)
       if (!has(now.settles, settled))
         warning(now.location, {name, settled},

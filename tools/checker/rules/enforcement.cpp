@@ -2,8 +2,10 @@
 #include "checker/rules.hpp"
 #include "checker/unsound.hpp"
 #include "contract/identity.hpp"
+#include "contract/open_events.hpp"
 #include "contract/undo_loops.hpp"
 #include "contract/waits.hpp"
+#include "history/generated_steps.hpp"
 
 #include <algorithm>
 
@@ -186,8 +188,10 @@ void decision_that_leads_nowhere(const Context& context, const SagaFlow& saga, G
     context.add("QDR110", Severity::warning, {winner, node},
                 graph.label(winner) + " wins against " + graph.label(loser) + " with " + event.short_name +
                     ", and nothing follows",
-                "if that event decides nothing, add leaves_open: \"" + event.short_name + "\" to " + step.name +
-                    "; otherwise let a step carry the saga on from it",
+                history::generated(graph, winner)
+                    ? "let a step carry the saga on from it"
+                    : "if that event decides nothing, add leaves_open: \"" + event.short_name + "\" to " + step.name +
+                          "; otherwise let a step carry the saga on from it",
                 {}, saga.saga().name);
   }
 }
@@ -242,7 +246,8 @@ void rival_of_a_repeated_pivot(const Context& context, const SagaFlow& saga, Gra
         std::ranges::none_of(saga.steps_of(v1::PIVOT), competes_again))
       continue;
     const auto& event = graph.event(node);
-    if (step.leaves_open(event) && is_per_round)
+    if (step.leaves_open(event) && is_per_round &&
+        !contract::round_ending_events(graph.model(), step, graph.step(rival)).contains(event.name))
       context.add("QDR110", Severity::warning, {pivot, node},
                   graph.label(rival) + " can still run after " + event.short_name + ", and both begin a round of " +
                       graph.label(pivot),

@@ -1,4 +1,5 @@
 #include "checker/rules.hpp"
+#include "contract/open_events.hpp"
 
 #include <algorithm>
 
@@ -68,6 +69,23 @@ void join_of_all(const Context& context, const SagaFlow& saga, Graph::Node node)
                 saga.saga().name);
 }
 
+/// Only a step with `or_waits` and the timer of its wait emit the two events, so each round of a loop has one of them.
+bool end_the_same_wait(const Graph& graph, Graph::Node result, Graph::Node lapse) {
+  return std::ranges::any_of(graph.before(lapse), [&](Graph::Node node) {
+    const auto& timer = graph.step(node);
+    if (!timer.timeout || !wins_with(graph, node, lapse)) return false;
+    const auto* first = graph.model().find_participant(timer.participant)->find_step(timer.timeout->armed_by);
+    if (first == nullptr || first->pending.empty() || !first->is_rival_of(timer)) return false;
+    const auto is_of_wait = [&](Graph::Node step) {
+      return step == node || written_name(graph.step(step)) == first->name;
+    };
+    return std::ranges::all_of(graph.before(result), is_of_wait) &&
+           std::ranges::all_of(graph.before(lapse), is_of_wait) && graph.event(result).context == timer.participant &&
+           (!first->leaves_open(graph.event(result)) ||
+            contract::round_ending_events(graph.model(), *first, timer).contains(graph.event(result).name));
+  });
+}
+
 /// QDR114: what was meant to run once runs twice.
 void fires_twice(const Context& context, const SagaFlow& saga, Graph::Node node) {
   const auto& graph = context.graph;
@@ -87,7 +105,8 @@ void fires_twice(const Context& context, const SagaFlow& saga, Graph::Node node)
   const auto triggers = triggers_in(saga, step);
   for (std::size_t i = 0; i < triggers.size(); ++i)
     for (std::size_t k = i + 1; k < triggers.size(); ++k)
-      if (saga.beside(triggers[i], triggers[k]))
+      if (saga.beside(triggers[i], triggers[k]) && !end_the_same_wait(graph, triggers[i], triggers[k]) &&
+          !end_the_same_wait(graph, triggers[k], triggers[i]))
         tell(triggers[i], triggers[k],
              graph.event(triggers[i]).short_name + " and " + graph.event(triggers[k]).short_name +
                  " come on parallel branches");

@@ -1,5 +1,6 @@
 #include "checker/rules.hpp"
 #include "contract/timers.hpp"
+#include "history/generated_steps.hpp"
 
 #include <algorithm>
 #include <set>
@@ -74,8 +75,10 @@ void command_that_comes_too_late(const Context& context, const SagaFlow& saga, G
     const auto way = effect < 0 ? std::vector<Graph::Node>() : way_past_the_wait(saga, command, target);
     if (way.empty()) continue;
     const auto& waiting = graph.step(command);
-    const auto closer = std::ranges::find_if(
-        way, [&](Graph::Node node) { return graph.is_step(node) && graph.step(node).service == waiting.service; });
+    const auto closer = std::ranges::find_if(way, [&](Graph::Node node) {
+      return graph.is_step(node) && graph.step(node).service == waiting.service &&
+             (!history::generated(graph, node) || !graph.step(node).finishes.empty());
+    });
     // As a rival, a compensation would lose to the command even when it has to run after it.
     const bool follows = closer != way.end() && graph.step(*closer).kind == v1::COMPENSATION &&
                          !graph.step(*closer).is_commanded && saga.reaches(command, *closer);
@@ -84,9 +87,61 @@ void command_that_comes_too_late(const Context& context, const SagaFlow& saga, G
                 "command " + graph.label(command) + " is still accepted after " +
                     (graph.is_step(target) ? "pivot " : "the end ") + graph.label(target) + ", and " +
                     graph.label(effect) + " then has its effect",
-                closer != way.end() ? "add " + option + ": \"" + waiting.name + "\" to " + graph.step(*closer).name
-                                    : "let " + waiting.participant + " take part in the decision with a step that " +
-                                          "names " + waiting.name + " in its settles",
+                closer != way.end()
+                    ? "add " + option + ": \"" + waiting.name + "\" to " + written_name(graph.step(*closer))
+                    : "let " + waiting.participant + " take part in the decision with a step that " + "names " +
+                          waiting.name + " in its settles",
+                stations(graph, way), saga.saga().name);
+    return;
+  }
+}
+
+/// Once the step has emitted `result`, this edge is not taken: it leads to another alternative or to a rival.
+bool is_decided_against(const Graph& graph, Graph::Node step, Graph::Node result, Graph::Node from, Graph::Node to) {
+  if (!graph.is_step(to)) return from == step && to != result && graph.step(step).outcomes.size() == 1;
+  return graph.step(to).is_rival_of(graph.step(step)) && wins_with(graph, step, result);
+}
+
+/// A way on which a step beside `winner` asks for the compensation, while it keeps `result` from leading to an end.
+std::vector<Graph::Node> way_that_stalls(const SagaFlow& saga, Graph::Node undo, Graph::Node winner,
+                                         Graph::Node result) {
+  const auto& graph = saga.graph();
+  const auto is_end = [&](Graph::Node node) { return saga.saga().is_end(node); };
+  for (const auto other : saga.steps()) {
+    if (!saga.beside(other, winner) || saga.reaches(winner, other) || saga.reaches(other, winner)) continue;
+    for (const auto event : graph.next(other)) {
+      if (graph.is_step(event) || !saga.reaches(event, undo)) continue;
+      const auto possible = saga.possible([&](Graph::Node from, Graph::Node to) {
+        return to != undo && (is_decided_against(graph, winner, result, from, to) ||
+                              is_decided_against(graph, other, event, from, to));
+      });
+      const auto is_out = [&](Graph::Node node) {
+        return saga.outside(node) || !possible.test(saga.saga().nodes.place(node));
+      };
+      if (is_out(winner) || is_out(other) || !graph.path({result}, is_end, is_out).empty() ||
+          !graph.path({event}, is_end, [&](Graph::Node node) { return node == undo || is_out(node); }).empty())
+        continue;
+      if (auto way = graph.path({other}, [&](Graph::Node node) { return node == undo; }, is_out); !way.empty())
+        return way;
+    }
+  }
+  return {};
+}
+
+/// QDR110: a compensation runs after its rival only if that one has led to it, and the saga needs it in another case.
+void compensation_that_loses(const Context& context, const SagaFlow& saga, Graph::Node undo, Graph::Node winner) {
+  const auto& graph = context.graph;
+  if (graph.step(undo).is_commanded || !graph.step(winner).finishes.empty()) return;
+  for (const auto result : graph.next(winner)) {
+    if (!wins_with(graph, winner, result)) continue;
+    const auto way = way_that_stalls(saga, undo, winner, result);
+    if (way.empty()) continue;
+    const auto option = history::generated(graph, way.front());
+    context.add("QDR110", Severity::warning, {undo, winner},
+                "saga " + saga.saga().name + " stalls if " + (option ? option->name : graph.label(way.front())) +
+                    " leads to " + graph.label(undo) + " after " + graph.label(winner) + " has won against that step",
+                "remove the settles between the two, and add stops: \"" + graph.step(winner).name + "\" to " +
+                    graph.step(undo).name,
                 stations(graph, way), saga.saga().name);
     return;
   }
@@ -132,10 +187,10 @@ bool is_ruled_out(const SagaFlow& saga, const std::set<Graph::Node>& run, Graph:
   });
 }
 
-/// The step is a null-safe compensation, and in the run none of the steps that it undoes can succeed.
+/// The step is a compensation, and in the run none of the steps that it undoes can succeed.
 bool has_nothing_to_undo(const SagaFlow& saga, const std::set<Graph::Node>& run, Graph::Node undo) {
   const auto& graph = saga.graph();
-  if (graph.step(undo).kind != v1::COMPENSATION || !graph.step(undo).null_safe) return false;
+  if (graph.step(undo).kind != v1::COMPENSATION) return false;
   return std::ranges::none_of(saga.steps(), [&](Graph::Node step) {
     return compensation_of(graph, graph.step(step)) == undo && std::ranges::any_of(graph.next(step), [&](auto event) {
              return !graph.is_step(event) && !graph.event(event).failure &&
@@ -163,12 +218,20 @@ void effect_beside_an_end(const Context& context, const SagaFlow& saga, Graph::N
   for (const auto end : saga.events()) {
     if (!saga.saga().is_end(end) || !graph.event(end).is_end() || !saga.beside(late, end)) continue;
     const auto run = run_without(saga, end, late);
-    if (run.empty() || has_nothing_to_undo(saga, run, late) || is_judged_elsewhere(saga, late)) continue;
+    const bool is_idle = has_nothing_to_undo(saga, run, late);
+    if (run.empty() || (is_idle && graph.step(late).null_safe) || is_judged_elsewhere(saga, late)) continue;
     const auto way = saga.way_without(saga.saga().roots, late, [&](Graph::Node node) {
       return is_ruled_out(saga, run, node) || (!run.contains(node) && reported.contains(graph.full_name(node)));
     });
     if (way.empty()) continue;
     const auto& step = graph.step(late);
+    if (is_idle) {
+      context.add("QDR112", Severity::note, {late, end},
+                  graph.label(late) + " can be triggered after " + graph.label(end) + ", with nothing to undo",
+                  "only a function with the older signature (trigger, state, step) then runs, and must check its state",
+                  stations(graph, way), saga.saga().name);
+      continue;
+    }
     context.add(
         "QDR112", Severity::warning, {late, end},
         graph.label(late) + " can have its effect after " + graph.label(end) + " has ended saga " + saga.saga().name,
@@ -187,6 +250,10 @@ void check_late_steps(const Context& context) {
     for (const auto node : saga.steps()) {
       if (graph.conducts(node) || graph.model().find_participant(graph.step(node).participant)->external) continue;
       if (graph.is_awaited(node) && graph.step(node).finishes.empty()) command_that_comes_too_late(context, saga, node);
+      if (graph.step(node).kind != v1::COMPENSATION) continue;
+      for (const auto rival : saga.steps())
+        if (graph.step(rival).is_rival_of(graph.step(node)))
+          compensation_that_loses(context.in_edition(1), saga, node, rival);
     }
   const std::set<std::string> specific{"QDR128", "QDR163", "QDR165", "QDR166"};
   std::set<std::string> broken;

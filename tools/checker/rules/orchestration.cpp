@@ -30,9 +30,9 @@ void laws(const Context& context, const contract::Participant& conductor) {
     add(context, law.code, law.location, law.what, law.repair, conductor.name, law.step);
 }
 
-/// The step that takes the command and, if it leaves replies to later steps of its participant, the steps up to those.
-std::vector<const contract::Step*> handlers_of(const contract::Model& model, const contract::Step& taker, const std::vector<std::string>& replies) {
-  if (std::ranges::all_of(replies, [&](const auto& reply) { return std::ranges::count(taker.emits(), reply) > 0; })) return {&taker};
+/// The step that takes the command, and the later steps of its participant that lead to a reply.
+std::vector<const contract::Step*> handlers_of(const contract::Model& model, const contract::Step& taker,
+                                               const std::vector<std::string>& replies) {
   const contract::Paths own(model, [&](const contract::Step& step) { return step.service == taker.service; });
   const auto replying = own.before(replies);
   auto steps = own.steps_after({contract::Paths::node_of(taker)});
@@ -51,6 +51,32 @@ void reply_after_a_wait(const Context& context, const contract::Participant& con
   for (const auto& other : context.graph.model().find_participant(step.participant)->steps)
     if (undo != nullptr && waiting.finishes.empty() && std::ranges::count(other.triggers, undo->command) > 0 && !other.is_rival_of(waiting))
       warn(other.location, waiting.full_name() + " still waits after " + other.name + " has cancelled its step", "add settles: \"" + waiting.name + "\" to " + other.name);
+}
+
+/// QDR139: a query has no compensation, so its participant does not learn that the orchestrator has given up.
+void wait_that_never_closes(const Context& context, const contract::Participant& conductor,
+                            const contract::OrchestratedStep& step, const contract::Step& taker,
+                            const contract::Step& waiting) {
+  const auto closes = [&](const contract::Step& other) {
+    const bool ends_in_time = other.timeout ? other.timeout->after <= step.timeout : !other.triggers.empty();
+    return std::ranges::count(other.stops, waiting.name) > 0 ||
+           (other.is_rival_of(waiting) && other.kind != v1::OBSERVER && ends_in_time);
+  };
+  // The participant then knows the timeout, and refuses a later command by itself.
+  const auto is_awaited = [&](const std::string& name) { return std::ranges::count(taker.emits(), name) > 0; };
+  const auto replies = waiting.emits();
+  const bool knows_limit = waiting.location.file == conductor.location.file &&
+                           std::ranges::all_of(waiting.continues, is_awaited) &&
+                           std::ranges::find_first_of(replies, step.ok) != replies.end();
+  if (step.kind != v1::QUERY || (knows_limit && conductor.orchestration->cancel.empty()) ||
+      std::ranges::any_of(context.graph.model().find_participant(step.participant)->steps, closes))
+    return;
+  add(context, "QDR139", waiting.location,
+      waiting.full_name() + " is still accepted after the saga has been cancelled during " + step.name,
+      "give " + step.name + " and " + taker.full_name() +
+          " a compensated_by in place of their kind, and add settles: \"" + waiting.name +
+          "\" to the compensation of " + taker.name,
+      conductor.name, step.name, Severity::warning);
 }
 
 /// QDR139: the saga would go on after a refusal that lacks its mark.
@@ -80,7 +106,9 @@ void answered_otherwise(const Context& context, const contract::Participant& con
                "add one to " + commanded->service, conductor.name, step.name);
   auto replies = step.ok;
   replies.insert(replies.end(), step.no.begin(), step.no.end());
-  const auto handlers = handlers_of(context.graph.model(), *taker, replies);
+  const auto replying = handlers_of(context.graph.model(), *taker, replies);
+  const auto is_own = [&](const std::string& reply) { return std::ranges::count(taker->emits(), reply) > 0; };
+  const auto handlers = std::ranges::all_of(replies, is_own) ? std::vector{&*taker} : replying;
   const bool has_kind = std::ranges::count(handlers, step.kind, &contract::Step::kind) > 0;
   const bool follows_pivot = std::ranges::any_of(conductor.orchestration->steps, [&](const auto& other) { return other.kind == v1::PIVOT && &other < &step; });
   if (handlers.size() > 1 && follows_pivot && !step.no.empty())
@@ -92,7 +120,14 @@ void answered_otherwise(const Context& context, const contract::Participant& con
                  step.name + " is " + v1::StepKind_Name(step.kind) + " here and " + v1::StepKind_Name(handler->kind) + " at " + handler->full_name(),
                  (step.kind == v1::COMPENSATABLE ? "set compensated_by" : "set kind: " + v1::StepKind_Name(step.kind)) + " on " + handler->name + ", or change " + step.name + ": the kind determines how a failure is handled", conductor.name, step.name);
     for (auto& event : handler->emits()) emitted.insert(std::move(event));
-    if (!handler->continues.empty()) reply_after_a_wait(context, conductor, step, *handler);
+  }
+  for (const auto* waiting : replying) {
+    const bool is_handler = std::ranges::count(handlers, waiting) > 0;
+    if (waiting->continues.empty() || waiting->finishes == taker->name) continue;
+    // Earlier releases overlooked the wait of a step that can also give each reply at once.
+    reply_after_a_wait(is_handler ? context : context.in_edition(1), conductor, step, *waiting);
+    if (waiting->start == contract::Start::command && waiting->finishes.empty() && !follows_pivot)
+      wait_that_never_closes(context.in_edition(1), conductor, step, *taker, *waiting);
   }
   if (const auto* finisher = contract::finisher_of(*commanded, *taker)) reply_after_a_wait(context, conductor, step, *finisher);
   for (const auto& reply : replies)

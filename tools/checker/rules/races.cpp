@@ -30,7 +30,7 @@ std::vector<Graph::Node> cancel_by_themselves(const SagaFlow& saga) {
 }
 
 std::string settles_hint(const Graph& graph, Graph::Node pivot, Graph::Node rival) {
-  return "add settles: \"" + graph.step(rival).name + "\" to " + graph.step(pivot).name +
+  return "add settles: \"" + written_name(graph.step(rival)) + "\" to " + graph.step(pivot).name +
          " if only the first of the two takes effect";
 }
 
@@ -248,7 +248,7 @@ void order_decides_the_state(const Context& context, const SagaFlow& saga) {
               " change one aggregate in either order, and are not declared to commute",
           one.timeout || other.timeout
               ? "if " + (one.timeout ? one : other).name + " only reminds, make it an OBSERVER; then, or if the " +
-                    "first one wins, name it in the settles of " + (one.timeout ? other : one).name
+                    "first one wins, name it in the settles of " + written_name(one.timeout ? other : one)
               : "set write: DELTA on both if they add and subtract, or name one in the other's settles if the first "
                 "one wins",
           {}, saga.saga().name);

@@ -1,4 +1,5 @@
 #include "checker/rules.hpp"
+#include "history/generated_steps.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -29,6 +30,8 @@ void emitted_but_never_consumed(const Context& context) {
     if (!event.publish_to.empty() || (!event.failure && begins_a_delay(graph, node))) continue;
     if (!event.command_to.empty()) continue;                   // QDR139
     if (graph.conducts(graph.before(node).front())) continue;  // where the saga stands: for its own stream
+    if (event.is_public && graph.before(node).size() == 1 && history::generated(graph, graph.before(node).front()))
+      continue;
     context.add("QDR102", event.is_public ? Severity::note : Severity::error, {node},
                 event.name + " is emitted but has no consumer and ends no saga",
                 event.is_public ? "it is PUBLIC, so that is allowed"
@@ -70,7 +73,7 @@ void heard_by_its_own_emitter_only(const Context& context) {
                                          .empty();
           return heads_a_loop || graph.is_awaited(next) || step.start == contract::Start::all_of || !step.key.empty() ||
                  !step.fan_out().empty() || step.kind == v1::COMPENSATION || graph.before(node).size() > 1 ||
-                 step.triggers.size() > 1;
+                 step.triggers.size() > 1 || !step.pending.empty();
         }))
       continue;
     const auto& owner = graph.step(graph.before(node).front()).participant;
