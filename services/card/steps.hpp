@@ -70,6 +70,8 @@ struct Payment : steps::Payment {
     if (!state.has<PaymentPending>()) payment.set_cents(state.last<PaymentDeclined>().cents());
     if (notice.status() == "succeeded") return book(payment, step);
     if (notice.status() == "failed") return step.refuse<PaymentDeclined>("the payment failed", payment);
+    if (notice.status() == "refund_failed")
+      throw quadrille::Error(quadrille::Disposition::park, "the refund failed; repay the customer in another way");
     return step.already_recorded();  // the wait goes on
   }
 

@@ -11,6 +11,10 @@
 //   POST /charges/ch_1/pay                         it succeeds, also after a withdrawal, like a transfer under way
 //   POST /charges/ch_1/fail                        it fails
 //
+// This one stands for the customer's bank, which returns a refund some days later:
+//
+//   POST /charges/ch_1/fail-refund                 the charge is no longer refunded; its webhook has "refund_failed"
+//
 // Each result of a charge is posted to $PAYMENT_URL/bank until that answers 200. The header X-Signature has the body's
 // HMAC-SHA256 under the key in $WEBHOOK_KEY_FILE. Without these variables, no webhook is sent and no charge is pending.
 //
@@ -71,10 +75,15 @@ json charge(json& charges, const json& request, bool may_be_pending) {
   return success(id, status);
 }
 
-/// `action` is cancel, pay or fail. A charge that has succeeded or failed stays as it is.
+/// `action` is cancel, pay, fail or fail-refund. A charge that has succeeded or failed stays as it is.
 json finish(json& charges, const std::string& id, const std::string& action) {
   for (auto& entry : charges) {
     if (entry.at("id") != id) continue;
+    if (action == "fail-refund") {
+      if (entry.at("refunded") == false) return failure(400, "not_refunded", "the charge has no refund");
+      entry["refunded"] = false;
+      return success(id, "refund_failed");
+    }
     auto& status = entry.emplace("status", "succeeded").first.value();
     if (status == "pending" && action == "cancel") status = "cancelled";
     if (status == "pending" && action == "fail") status = "failed";
@@ -227,7 +236,7 @@ int main() try {
     setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
   });
   server.set_keep_alive_max_count(1);  // an idle connection would occupy one of the server's few threads
-  const auto* paths = "/charges|/refunds|/charges/([^/]+)/(cancel|pay|fail)";
+  const auto* paths = "/charges|/refunds|/charges/([^/]+)/(cancel|pay|fail|fail-refund)";
   server.Post(paths, [&](const httplib::Request& request, httplib::Response& response) {
     const auto answer = bank.post(request);
     response.status = answer.at("status").get<int>();
