@@ -249,7 +249,7 @@ void CommandJob::decide(UnitOfWork& unit) const {
       aggregate != nullptr && !request_.may_access(*aggregate))
     throw Error(Disposition::park, "the caller has no access to this aggregate");
   // A command that has made a call has passed this check before, and runs to its outcome.
-  is_stale_ = !request_.if_match.empty() && !matches_version(request_.if_match, unit.version(about.key)) &&
+  is_stale_ = request_.if_match && !matches_version(*request_.if_match, unit.version(about.key)) &&
               std::ranges::none_of(unit.journal().calls.records, &CallRecord::is_open);
   if (is_stale_) throw Error(Disposition::park, "the aggregate does not have the version in If-Match");
   unit.run(step_, *command_, cause_);

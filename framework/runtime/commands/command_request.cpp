@@ -136,6 +136,7 @@ std::variant<CommandRequest, http::Response> parse_command_request(const Edge::C
   if (!error) error = route.complaint(command);
   if (error)
     return http::problem(400, "The body is not a valid " + std::string(command.GetDescriptor()->name()), *error);
+  auto if_match = request.headers.contains("if-match") ? std::optional(request.header("if-match")) : std::nullopt;
   return CommandRequest{.idempotency_key = scope + key,
                         .legacy_key = sent_key != key && is_short_ascii(sent_key) ? scope + sent_key : "",
                         .hash = sha256(route.path + "\n" + deterministic_bytes(command)),
@@ -143,7 +144,7 @@ std::variant<CommandRequest, http::Response> parse_command_request(const Edge::C
                             join_trace_context(request.header("traceparent"), request.header("tracestate"))),
                         .caller_traceparent = request.header("traceparent"),
                         .may_access = callers.access_of(caller),
-                        .if_match = request.header("if-match")};
+                        .if_match = std::move(if_match)};
 }
 
 }  // namespace quadrille::runtime

@@ -26,7 +26,7 @@ struct CommandRequest {
   std::function<bool(const Aggregate&)> may_access = {};  ///< see Edge::access(); empty if every caller may
   /// A notice has no caller who could send it again.
   enum class Notice : std::uint8_t { no, arriving, stored } notice = Notice::no;
-  std::string if_match = {};  ///< the header; empty if the command is unconditional
+  std::optional<std::string> if_match = {};  ///< the header
 };
 
 /// The ETag of an aggregate with this version.

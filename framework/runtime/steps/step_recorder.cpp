@@ -3,6 +3,7 @@
 #include "core/redact.hpp"
 #include "core/withdrawal.hpp"
 #include "ports/history_store.hpp"
+#include "ports/reason.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/steps/step_runner.hpp"
 #include "runtime/steps/supervision.hpp"
@@ -140,7 +141,11 @@ void store_step_records(Transaction& transaction, const Tally& tally) {
   std::vector<HistoryStore::Record> records;
   for (const auto& run : tally.runs) {
     const bool has_saga = !run->cause.id.empty() || !run->record.event_id().empty();
-    if (!has_saga || run->record.saga_id().empty()) continue;
+    // A request that is refused before its step, as with a stale If-Match, is no part of the saga.
+    const bool is_refused = !run->effects_known &&
+                            run->error_class == std::string_view(name_of(ReasonClass::business)) &&
+                            run->step != nullptr && run->step->start == contract::Start::command;
+    if (!has_saga || is_refused || run->record.saga_id().empty()) continue;
     records.push_back({run->record.saga_id(), run->effects_known ? run->record.SerializeAsString()
                                                                  : unobserved_record(*run).SerializeAsString()});
   }
