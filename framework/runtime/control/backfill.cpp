@@ -87,14 +87,16 @@ std::set<std::string> Backfill::start(const std::vector<Event>& events, const Ha
   for (std::size_t i = 0; i < events.size(); ++i) {
     if (!is_new[i]) continue;
     ids.insert(events[i].id);
-    Delivery delivery{.message = to_message(events[i])};
-    auto content = MessageJob::read(engine_, delivery.message, false);
+    // The first batch may have ended the previous process. Only a redelivery has its crashes counted, and is parked.
+    Delivery delivery{.message = to_message(events[i]), .attempt = has_started_ ? 1U : 2U};
+    auto content = MessageJob::read(engine_, delivery.message, !has_started_);
     jobs.push_back(std::make_shared<DeliveryJob>(*this, engine_, retry_, std::move(delivery), std::move(content), ""));
   }
   if (jobs.empty()) return ids;
   const auto transaction = store_.begin();
   transaction->audit().record({operator_identity.who, "fill", part_.name(), *ids.begin(), operator_identity.why});
   transaction->commit();
+  has_started_ = true;
   {
     const std::scoped_lock lock(mutex_);
     running_ += jobs.size();

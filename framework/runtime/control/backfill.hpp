@@ -33,6 +33,7 @@ class Backfill final : public JobSource {
   Store& store_ = engine_.context().store;
   const Part& part_ = engine_.context().part;
   std::set<std::string> retried_;  ///< the parked messages of the current request, which get one more try
+  bool has_started_ = false;
   std::mutex mutex_;
   std::condition_variable changed_;
   std::size_t running_ = 0;

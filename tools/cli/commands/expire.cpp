@@ -4,6 +4,7 @@
 #include "cli/commands/deployment_arguments.hpp"
 #include "core/timestamp.hpp"
 #include "replay/cases/descriptors.hpp"
+#include "replay/cases/expired_events.hpp"
 
 #include <iostream>
 
@@ -37,7 +38,7 @@ void add_archive_expire(CLI::App& archives, int& exit_code) {
       lifecycle::Retention retention{std::chrono::days(arguments->days), arguments->folder, {}};
       *retention.header.mutable_archived_at() = to_timestamp(SystemClock().now());
       retention.header.set_archived_by("quadrille " QUADRILLE_VERSION);
-      retention.header.set_source("expired aggregates");
+      retention.header.set_source(cases::ExpiredEvents::archive_source);
       *retention.header.mutable_descriptors() = cases::descriptors_of(contracts);
       lifecycle::expire(contracts.reading().model, options, retention, std::cout);
       return true;
