@@ -8,6 +8,7 @@
 #include "replay/rerun/compare.hpp"
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 #include <list>
 #include <utility>
@@ -34,6 +35,12 @@ casefile::v1::Verdict judge(const Did& did, const Run& run) {
   return did.watch.asked.empty() ? casefile::v1::DIFFERENT : casefile::v1::NOT_RECORDED;
 }
 
+/// Releases before 0.6.0 ignored some attempts. A case file that passed --strict with them must still do so.
+bool is_older_export(const casefile::v1::Header& header) {
+  const auto is_by = [&](const char* release) { return header.exported_by().find(release) != std::string::npos; };
+  return std::ranges::any_of(std::array{" 0.1.", " 0.2.", " 0.3.", " 0.4.", " 0.5."}, is_by);
+}
+
 class AsRecorded {
  public:
   AsRecorded(const runtime::Part& part, WatchedParticipant& participant, const Plan& plan,
@@ -48,7 +55,12 @@ class AsRecorded {
         carried_(one, report_) {}
 
   Report go() {
+    for (const auto& item : plan_.items)
+      if (item.run && item.run->missing.empty() && !is_older_export(header_))
+        for (const auto* record : item.run->failed_attempts)
+          if (is_not_yet(record->error())) waits_.emplace(record, &*item.run);
     while (!queue_.empty()) {
+      repeat_waits();
       auto item = std::move(queue_.front());
       queue_.pop_front();
       if (postpone(item)) continue;
@@ -60,11 +72,11 @@ class AsRecorded {
     for (const auto& [record, why] : plan_.not_repeated) {
       auto& line = lines_.emplace_back();
       line.set_verdict(casefile::v1::NOT_RUN);
-      line.set_step(record->step());
+      line.set_step(record->step() + record->unobserved_step());
       *line.mutable_at() = to_timestamp(TimePoint(std::chrono::microseconds(record->time_us())));
       line.set_recorded_error(record->error());
       line.set_note(why);
-      line.add_unchecked("a run without events, because " + why);
+      if (!is_older_export(header_)) line.add_unchecked("a run without events, because " + why);
     }
     for (auto& line : lines_) *report_.add_run() = std::move(line);
     bench_.describe(report_);
@@ -125,6 +137,10 @@ class AsRecorded {
     }
     *line->mutable_at() = to_timestamp(at);
     end_line(line, item.recorded, did);
+    if (line->verdict() != casefile::v1::SAME && !run.unknown_fields.empty()) {
+      line->set_verdict(casefile::v1::NOT_RECORDED);
+      line->add_asked("the field " + *run.unknown_fields.begin() + " of its command");
+    }
     const bool changes = !keeps_events_ && did.error.empty() && line->verdict() == casefile::v1::DIFFERENT;
     has_diverged_ |= changes;
     auto events = item.recorded;
@@ -140,16 +156,31 @@ class AsRecorded {
     queue_.push_front(std::move(item));
   }
 
+  /// Repeats the attempts that waited in the current state, and forgets those that still do.
+  void repeat_waits() {
+    std::erase_if(waits_, [&](const auto& wait) {
+      const auto [record, run] = wait;
+      return record->version() == versions_[run->cause.key] && !repeat_attempt(*run, record).error.empty();
+    });
+  }
+
+  Did repeat_attempt(PlannedRun run, const control::v1::StepRecord* record) {
+    run.record = record;
+    const auto changed = tables_.changed_tables();
+    auto did = attempt(run, {}, now_, Keep::never);
+    tables_.changed_tables() = changed;
+    return did;
+  }
+
   /// An attempt whose response is now judged differently takes the place of the last one. Any other may have failed
   /// for a cause outside of its record, such as its commit, so another result is only returned as not checked.
   std::set<std::string> repeat_failed_attempts(PlannedRun& run, const Item& item) {
     std::set<std::string> unchecked;
-    for (auto earlier = run; const auto* record : run.failed_attempts) {
+    for (const auto* record : run.failed_attempts) {
+      if (waits_.contains(record))
+        unchecked.insert("an earlier attempt, which has waited for another event, and now does not");
       if (!run.missing.empty() || run.record == nullptr || !is_step_failure(record->error())) continue;
-      earlier.record = record;
-      const auto changed = tables_.changed_tables();
-      const auto did = attempt(earlier, {}, item.at, Keep::never);
-      tables_.changed_tables() = changed;
+      const auto did = repeat_attempt(run, record);
       if (!did.watch.judged_differently.empty() && !keeps_events_) {
         const auto& all = header_.step_record();
         run.record = record;
@@ -333,6 +364,8 @@ class AsRecorded {
   std::map<StreamName, std::uint64_t> appended_;
   std::set<std::string> appended_ids_;
   std::set<std::string> waited_;
+  /// The earlier attempts that threw NotYet.
+  std::map<const control::v1::StepRecord*, const PlannedRun*> waits_;
   std::vector<Undecided> undecided_;
   TimePoint now_{};
   const bool keeps_events_;

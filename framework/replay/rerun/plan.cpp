@@ -227,7 +227,9 @@ class Planner {
     plan.items.push_back({std::nullopt, {event}, event.recorded_at});
   }
 
-  static void take_same_fields(const google::protobuf::Message& from, google::protobuf::Message& to) {
+  static void take_same_fields(const google::protobuf::Message& from, PlannedRun& run) {
+    auto& to = *run.trigger;
+    std::erase_if(run.unknown_fields, [&](const auto& name) { return from.GetDescriptor()->FindFieldByName(name); });
     std::string json;
     static_cast<void>(google::protobuf::util::MessageToJsonString(from, &json));
     google::protobuf::util::JsonParseOptions same_names;
@@ -249,11 +251,12 @@ class Planner {
       const auto event = std::move(part_.read(recorded.type, recorded.payload).at(0));
       const auto* input = part_.participant().contract().method(step.index)->input_type();
       run.trigger.reset(google::protobuf::MessageFactory::generated_factory()->GetPrototype(input)->New());
+      for (int i = 0; i < input->field_count(); ++i) run.unknown_fields.emplace(input->field(i)->name());
       if (part_.orchestrates())
         if (const auto* context =
                 contract::field_of_type(*event->GetDescriptor(), part_.declared().orchestration->context))
-          take_same_fields(event->GetReflection()->GetMessage(*event, context), *run.trigger);
-      take_same_fields(*event, *run.trigger);
+          take_same_fields(event->GetReflection()->GetMessage(*event, context), run);
+      take_same_fields(*event, run);
       if (part_.key_of(*run.trigger).empty()) part_.set_key(*run.trigger, recorded.stream.key);
     } catch (const std::exception& error) {
       run.missing = error.what();

@@ -8,6 +8,7 @@
 #include "runtime/steps/unit_of_work.hpp"
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,7 @@ struct PlannedRun {
   /// The index of the last attempt's record, if `record` is of a failed attempt and another step has won since.
   std::optional<int> skipped_attempt;
   std::vector<const control::v1::StepRecord*> failed_attempts;  ///< before `record`, oldest first
+  std::set<std::string> unknown_fields;                         ///< of a command that was rebuilt from its event
 
   /// A notice without an event is usually a repeated one, whose record lists writes that were discarded.
   [[nodiscard]] bool may_be_repeated_notice() const {
@@ -61,9 +63,13 @@ struct Plan {
   std::vector<std::pair<const control::v1::StepRecord*, std::string>> not_repeated;
 };
 
+[[nodiscard]] inline bool is_not_yet(const std::string& error) {
+  return error.find(NotYet("").what()) != std::string::npos;
+}
+
 /// Whether a step's error is more than a wait for another event.
 [[nodiscard]] inline bool is_step_failure(const std::string& error) {
-  return !error.empty() && error != "(redacted)" && error.find(NotYet("").what()) == std::string::npos;
+  return !error.empty() && error != "(redacted)" && !is_not_yet(error);
 }
 
 [[nodiscard]] PlannedRun timer_run(const runtime::PlannedStep& step, const Event& armed_by);

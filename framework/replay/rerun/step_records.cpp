@@ -61,6 +61,7 @@ void attach_record(const StepRecord& record, int index, PlannedRun& run) {
   run.recorded_error = record.error();
   if (!record.has_command() || !run.trigger) return;
   run.note.clear();
+  run.unknown_fields.clear();
   if (!run.trigger->ParseFromString(record.command())) run.missing = "a command that this program can parse";
 }
 
@@ -148,9 +149,13 @@ void attach_step_records(const runtime::Part& part, const casefile::v1::Case& on
   const auto& records = one.header().step_record();
   std::vector<const StepRecord*> commands;
   std::vector<const StepRecord*> retried_commands;
+  std::set<std::pair<std::string, std::string>> unobserved;  // steps and triggers
   for (int index = 0; index < records.size(); ++index) {
     const auto& record = records[index];
-    if (record.participant() != part.name() || record.step().empty()) continue;
+    if (record.participant() != part.name()) continue;
+    if (record.has_unobserved_step() && unobserved.emplace(record.unobserved_step(), record.cause_id()).second)
+      plan.not_repeated.emplace_back(&record, "an attempt has left only its error, as after a timeout or a crash");
+    if (record.step().empty()) continue;
     const auto* step = part.declared().find_step(record.step());
     if (step != nullptr && step->start == contract::Start::command && !record.error().empty() &&
         std::any_of(records.begin() + index + 1, records.end(), std::bind_front(are_same_command, std::cref(record)))) {

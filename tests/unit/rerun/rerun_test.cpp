@@ -73,6 +73,22 @@ TEST(Rerun, EventsOfOtherSagasAreNotListedAsSteps) {
   EXPECT_EQ(text.find("not run"), std::string::npos) << text;
 }
 
+TEST(Rerun, CountsARunThatItCannotRepeatAsNotCheckedExceptInAnOlderCaseFile) {
+  shop::payment::PaymentService payment;
+  auto one = cases_of(shop::record_shop(payment, 1)).back();
+  one.clear_event();
+  auto& record = *one.mutable_header()->add_step_record();
+  record.set_participant("payment");
+  record.set_unobserved_step("Authorize");
+  record.set_error("it has crashed the process");
+  for (const std::string release : {"0.5.0", "0.6.0"}) {
+    one.mutable_header()->set_exported_by("quadrille " + release);
+    const auto report = Rerunner(payment).run(one);
+    EXPECT_NE(casefile::as_text(report).find("Authorize: an attempt has left only its error"), std::string::npos);
+    EXPECT_EQ(casefile::is_fully_checked(report), release == "0.5.0");
+  }
+}
+
 TEST(Replayed, StepRunsInTheRoundOfItsRecordedTrace) {
   struct NeedsThirdRound : testing::ReplayedBase {
     shop::shipping::ShippingService service;

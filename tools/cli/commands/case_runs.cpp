@@ -62,7 +62,8 @@ void note_changed_steps(const std::vector<cases::Program>& programs, std::vector
   for (const auto& rerun : cases::rerun(programs, std::move(all)))
     for (const auto& [program, report] : rerun.reports)
       for (const auto& run : report.run())
-        if (run.verdict() == casefile::v1::DIFFERENT || run.verdict() == casefile::v1::NEW_ERROR)
+        if (run.verdict() == casefile::v1::DIFFERENT || run.verdict() == casefile::v1::NEW_ERROR ||
+            (run.verdict() == casefile::v1::NOT_RECORDED && !run.stopped()))
           std::cerr << terminal::printable("note: in " + report.key() + ", " + report.participant() + "." + run.step() +
                                            " differs from the recording even with the recorded deliveries")
                     << "\n";
