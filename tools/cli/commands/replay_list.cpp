@@ -241,6 +241,7 @@ int list_messages(const traffic::Source& source, const ListOptions& options,
         printer.print_heading();
         std::cout.flush();
       });
+  if (options.jetstreams.empty()) note_lost_events(source);
   return printer.finish(source.text());
 }
 

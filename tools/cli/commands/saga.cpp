@@ -85,7 +85,7 @@ void add_calls_if_stuck(const saga::TrackerClient& client, const std::string& id
   told["calls_incomplete"] = true;  // the saga is still worth showing
 }
 
-int show_one(const SagaOptions& options) {
+int show_one(const SagaOptions& options) try {
   const auto client = client_of(options);
   const auto id = newest_saga(options.id, matching_sagas(client, options.id));
   const saga::TrackerClient::Query query =
@@ -96,6 +96,8 @@ int show_one(const SagaOptions& options) {
     return {terminal::as_table(options.format) ? saga::saga_text(told, SystemClock().now(), summary_line(client, id))
                                                : terminal::printable_json(told.dump(2)) + "\n"};
   });
+} catch (const saga::NotThere& error) {
+  throw std::runtime_error(std::string(error.what()) + "; `quadrille replay` also finds sagas that the tracker lacks");
 }
 
 int act(const SagaOptions& options) {

@@ -3,6 +3,8 @@
 #include "cli/commands/nats_arguments.hpp"
 #include "cli/commands/project_defaults.hpp"
 #include "core/time_text.hpp"
+#include "jetstream/stream_admin.hpp"
+#include "jetstream/tool_settings.hpp"
 #include "support/terminal/progress.hpp"
 #include "support/terminal/table.hpp"
 
@@ -49,6 +51,16 @@ std::vector<std::filesystem::path> inputs(const traffic::Source& source, std::ve
   return contracts;
 }
 
+void note_lost_events(const traffic::Source& source) try {
+  if (source.nats.url.empty() || !source.window.from) return;
+  const auto stream = jetstream::StreamAdmin(jetstream::settings_of_tool(source.nats)).stream({}, Topology{}.stream);
+  if (stream && stream->first > 1 && (stream->messages == 0 || stream->first_time > *source.window.from))
+    std::cerr << "note: the stream does not reach back to --from; for older events, pass each participant's event "
+                 "store with --database-url\n";
+} catch (const Error&) {
+  return;  // the events have been read, so the command does not fail for a note
+}
+
 ReadCount read_counted(const traffic::Source& source, const std::function<void(const Event&)>& take) {
   ReadCount count;
   std::string why;
@@ -63,6 +75,7 @@ ReadCount read_counted(const traffic::Source& source, const std::function<void(c
   if (count.unreadable > 0)
     std::cerr << "warning: skipped " << count.unreadable << " unreadable message" << (count.unreadable == 1 ? "" : "s")
               << " (" << terminal::printable(why) << "); correct the publisher, or start later with --from-sequence\n";
+  note_lost_events(source);
   if (count.events == 0)
     std::cerr << "warning: no event was read from " << source.text() << "; check the source and the range\n";
   return count;

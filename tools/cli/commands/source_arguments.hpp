@@ -33,6 +33,8 @@ struct ReadCount {
   /// A copy gives no verdict, so that of a quiet period is complete too.
   [[nodiscard]] bool is_copied(bool strict) const { return suffices(strict) || (!strict && unreadable == 0); }
 };
+/// Says on standard error if `--from` reaches back to events that have left the stream.
+void note_lost_events(const traffic::Source& source);
 /// Reads the source with a progress display. Warns on standard error of unreadable messages and of an empty source.
 [[nodiscard]] ReadCount read_counted(const traffic::Source& source, const std::function<void(const Event&)>& take);
 inline constexpr const char* strict_read_help = "Exit with 2 if a message of the source is not a readable event";

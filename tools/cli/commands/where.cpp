@@ -45,9 +45,9 @@ int run(const WhereOptions& options) {
   else
     std::cout << summary_line(settings, trace) << admin::as_text(trace, SystemClock().now());
   if (trace.found()) return 0;
-  std::cerr << "quadrille: no responding participant knows " << options.id
+  std::cerr << "quadrille: no responding participant has an event with the id " << options.id
             << ", and no saga with that id has a pending message or an armed timer; is the id complete? `quadrille "
-               "replay --saga` shows a saga's history\n";
+               "replay --saga` shows a saga's history, also if the tracker no longer has it\n";
   return 1;
 }
 

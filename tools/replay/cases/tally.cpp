@@ -77,8 +77,8 @@ std::string why_incomplete(const casefile::v1::Case& one, const Report& report) 
       if (event.saga_id() == one.header().saga_id() && event.source() == report.participant() &&
           to_time(event.recorded_at()) == to_time(run.at()))
         return "no step was run for " + casefile::recorded_result(run) +
-               ": the recording lacks its trigger (use --nats-url or an archive of the stream), or the program lacks "
-               "the step";
+               ": the recording lacks its trigger (use --nats-url or an archive of the stream; an expired saga needs "
+               "--archive), or the program lacks the step";
   }
   return {};
 }
