@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstdlib>
 #include <filesystem>
+#include <thread>
 
 namespace card {
 
@@ -74,6 +75,9 @@ struct Wallet : steps::WalletWith<Account> {
     return quadrille::from<PointsGranted>(command);
   }
   OrderRewarded reward(const OrderPlaced& order, Step& step, const Account& account) override {
+    if (has_bug(order.order_id(), "early") && account.points.total() == 0) throw quadrille::NotYet("a grant");
+    if (has_bug(order.order_id(), "hung"))
+      while (std::filesystem::exists(variable("WALLET_HANGS"))) std::this_thread::sleep_for(std::chrono::seconds(1));
     OrderRewarded rewarded;
     rewarded.set_points(account.points.total() >= (has_bug(order.order_id(), "threshold") ? 101 : 100) ? 2 : 1);
     rewarded.set_ordered_us(step.trigger_time().time_since_epoch() / std::chrono::microseconds(1));
@@ -90,9 +94,15 @@ struct Ledger : steps::Ledger {
   void note_granted(const PointsGranted& event, Step& step) override {
     if (step.key() == "threshold" && std::filesystem::exists(variable("LEDGER_FAILS")))
       throw quadrille::Error(quadrille::Disposition::park, "the ledger fails");
+    if (step.key() == "threshold" && std::filesystem::exists(variable("LEDGER_CRASHES"))) std::_Exit(1);
     note(step, event.email());
   }
-  void note_rewarded(const OrderRewarded& /*event*/, Step& step) override { note(step, "rewarded"); }
+  void note_rewarded(const OrderRewarded& /*event*/, Step& step) override {
+    // Bob's account is in an event store, and his order in an archive.
+    const bool is_early = step.key() == "bob" && step.query("SELECT 1 FROM entries WHERE key = 'old'").empty();
+    if (is_early) throw quadrille::NotYet("its order");
+    note(step, "rewarded");
+  }
   void note_placed(const OrderPlaced& /*event*/, Step& step) override { note(step, "placed"); }
 };
 

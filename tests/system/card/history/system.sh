@@ -15,14 +15,15 @@ mkdir contracts migrations/ledger
 cat "$card/card.proto" "$here/wallet.proto.in" >contracts/card.proto
 echo 'CREATE TABLE entries (key text, note text, us bigint); GRANT ALL ON entries TO quadrille_service;' \
   >migrations/ledger/0001_entries.sql
-export LEDGER_FAILS=$folder/ledger-fails
+export LEDGER_FAILS=$folder/ledger-fails LEDGER_CRASHES=$folder/ledger-crashes WALLET_HANGS=$folder/wallet-hangs
+dev_options=(--no-tracker)
 
-# start PARTICIPANT...: starts or restarts the system with its data.
+# start PARTICIPANT...: starts or restarts the system with its data. `program` replaces aged-card.
 start() {
   local services=("${@/#/--service=}")
   stop_dev
-  start_dev dev.log quadrille dev run --folder data --migrations migrations --no-tracker \
-    --provider "bank=$bin/local-bank" "${services[@]/%/=$bin/aged-card}"
+  start_dev dev.log quadrille dev run --folder data --migrations migrations "${dev_options[@]}" \
+    --provider "bank=$bin/local-bank" "${services[@]/%/=${program:-$bin/aged-card}}"
   # shellcheck source=/dev/null
   . data/env
 }
