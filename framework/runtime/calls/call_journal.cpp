@@ -41,6 +41,13 @@ bool may_oppose(const Part& part, const std::string& name, const contract::Step&
 bool may_stop(const Part& part, const contract::Step& step, const contract::Step& caller) {
   if (std::ranges::count(step.stops, caller.name) > 0) return true;
   if (!caller.finishes.empty()) return &step == &caller;
+  for (const auto& finisher : part.declared().steps) {
+    const auto withdraws = [&](const contract::Step& one) {
+      return one.name == finisher.compensated_by || (one.is_rival_of(finisher) && one.name != finisher.finishes);
+    };
+    // The caller would then have nothing left to withdraw.
+    if (!finisher.finishes.empty() && withdraws(step) && withdraws(caller)) return true;
+  }
   const auto is_end = [&](const std::string& event) { return part.event_type(event).is_end(); };
   const bool needs_open_saga = std::ranges::any_of(caller.emits(), is_end) || !caller.continues.empty();
   return needs_open_saga && std::ranges::any_of(step.emits(), is_end);

@@ -168,6 +168,27 @@ TEST(CancellableLoop, TheNoticeOfAnImmediateDeclineBeginsNoFurtherRound) {
   EXPECT_EQ(system.count<Declined>(), 1);
 }
 
+TEST(CancellableLoop, TimerDoesNotOvertakeAWithdrawalThatHasNotCommitted) {
+  struct Interrupted : Payment {
+    void withdraw_charge(const Pending&, Step& step) override {
+      step.call("withdraw", [this](const std::string&) { ++withdrawals; });
+      if (is_broken) step.deadline("NoSuchTimer", 1s);
+    }
+    int withdrawals = 0;
+    bool is_broken = true;
+  };
+  FakeProvider bank;
+  Choreography system;
+  auto owner = std::make_unique<Interrupted>();
+  auto& payment = *owner;
+  system.add<Invoices>().add(std::move(owner));
+  const auto saga = system.when(message<IssueInvoice>("id: '1'"));
+  system.when(message<VoidInvoice>("id: '1'"));
+  payment.is_broken = false;
+  system.advance(11min).retry("payment").advance(1h).expect_state(saga, SagaState::cancelled);
+  EXPECT_EQ(payment.withdrawals, 1);
+}
+
 TEST(CancellableLoop, SurvivesEachFault) { explore_saga(issue, {.depth = 1}); }
 
 }  // namespace
