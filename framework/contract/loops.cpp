@@ -40,6 +40,20 @@ class LoopNesting {
     return found;
   }
 
+  [[nodiscard]] InnerLoops find_earlier() const {
+    std::map<std::string, Nodes> loops;
+    for (const auto* step : paths_.steps())
+      if (is_bounded(*step)) loops[loop_name(*step)].merge(cycles_of(*step, {}));
+    InnerLoops found;
+    for (const auto* step : paths_.steps()) {
+      const auto is_within = [&](const auto& loop) { return loop.second.contains(Paths::node_of(*step)); };
+      if (std::ranges::none_of(loops, is_within)) continue;
+      for (const auto& loop : loops)
+        if (!loop.second.empty() && !is_within(loop)) found[step->full_name()].insert(loop.first);
+    }
+    return found;
+  }
+
  private:
   /// The nodes on the ways from the step back to itself that take no node of `avoided`.
   [[nodiscard]] Nodes cycles_of(const Step& step, const Nodes& avoided) const {
@@ -103,6 +117,17 @@ class LoopNesting {
   Nodes roots_;
 };
 
+/// Empty if the file has no bound, or is faulty.
+Model model_with_loops(const google::protobuf::FileDescriptor& file) {
+  bool has_bound = false;
+  for (int s = 0; s < file.service_count(); ++s)
+    for (int m = 0; m < file.service(s)->method_count(); ++m)
+      has_bound |= file.service(s)->method(m)->options().GetExtension(v1::step).has_bound();
+  if (!has_bound) return {};
+  auto reading = read_declarations(std::vector{&file});
+  return reading.faults.empty() ? std::move(reading.model) : Model();
+}
+
 }  // namespace
 
 InnerLoops inner_loops(const Model& model, const std::string& file) {
@@ -110,14 +135,10 @@ InnerLoops inner_loops(const Model& model, const std::string& file) {
   return std::ranges::any_of(model.participants, has_loop) ? LoopNesting(model, file).find() : InnerLoops();
 }
 
-InnerLoops inner_loops(const google::protobuf::FileDescriptor& file) {
-  bool has_bound = false;
-  for (int s = 0; s < file.service_count(); ++s)
-    for (int m = 0; m < file.service(s)->method_count(); ++m)
-      has_bound |= file.service(s)->method(m)->options().GetExtension(v1::step).has_bound();
-  if (!has_bound) return {};
-  const auto reading = read_declarations(std::vector{&file});
-  return reading.faults.empty() ? inner_loops(reading.model) : InnerLoops();
+InnerLoops inner_loops(const google::protobuf::FileDescriptor& file) { return inner_loops(model_with_loops(file)); }
+
+InnerLoops earlier_loops(const google::protobuf::FileDescriptor& file) {
+  return LoopNesting(model_with_loops(file), {}).find_earlier();
 }
 
 }  // namespace quadrille::contract

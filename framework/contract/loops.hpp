@@ -16,4 +16,8 @@ using InnerLoops = std::map<std::string, std::set<std::string>>;
 [[nodiscard]] InnerLoops inner_loops(const Model& model, const std::string& file = {});
 [[nodiscard]] InnerLoops inner_loops(const google::protobuf::FileDescriptor& file);
 
+/// By the full name of a step within a bounded loop: the loops that the saga has left for good before that one. A loop
+/// that is left by a success keeps its count, because idempotency keys depend on it.
+[[nodiscard]] InnerLoops earlier_loops(const google::protobuf::FileDescriptor& file);
+
 }  // namespace quadrille::contract

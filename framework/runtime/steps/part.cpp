@@ -113,6 +113,7 @@ void Part::plan(const std::map<std::string, std::chrono::milliseconds>& timeouts
   for (const auto& [name, event] : model_.events)
     if (orchestrates() && !event.command_to.empty()) categories.insert(event.aggregate);
   command_categories_.assign(categories.begin(), categories.end());
+  auto earlier_loops = contract::earlier_loops(*contract.file());
   auto inner_loops = contract::inner_loops(*contract.file());
   for (const auto& step : declared().steps) {
     const auto& method = *contract.FindMethodByName(step.rpc);
@@ -124,6 +125,7 @@ void Part::plan(const std::map<std::string, std::chrono::milliseconds>& timeouts
     planned->fan_out = step.fan_out();
     planned->correlation = contract::correlation_field(model_, step);
     planned->inner_loops = inner_loops[step.full_name()];
+    planned->earlier_loops = earlier_loops[step.full_name()];
     planned->outside_sagas = contract::is_outside_sagas(model_, step);
     for (const auto& event : step.emits()) emitted_.insert(event);
     for (const auto& event : step.emits())

@@ -44,6 +44,7 @@ struct PlannedStep {
   std::string fan_out;                                 ///< contract::Step::fan_out()
   std::string correlation;                             ///< contract::correlation_field()
   std::set<std::string> inner_loops;                   ///< contract::inner_loops()
+  std::set<std::string> earlier_loops;                 ///< contract::earlier_loops()
   bool outside_sagas = false;
   mutable std::atomic<bool> has_warned_of_add = false;
   /// In an older base class: this process has seen the step's signature ask the rules before it runs.

@@ -28,7 +28,11 @@ bool surely_repeats(const contract::Step& step, const std::multiset<std::string>
 
 Step::Round round_of(const PlannedStep& step, const Scope& scope) {
   const auto& bound = step.declared->bound;
-  if (!bound || bound->max == 0 || step.arms_what_it_chooses) return {scope.rounds() + 1, false};
+  if (!bound || bound->max == 0 || step.arms_what_it_chooses) {
+    auto current = scope;
+    for (const auto& loop : step.earlier_loops) current.set_rounds(loop, 0);
+    return {current.rounds() + 1, false};
+  }
   const auto finished = scope.rounds(loop_name(*step.declared));
   if (finished > bound->max) exceed_bound(*step.declared, *bound);
   return {finished + 1, finished + 1 >= bound->max};
