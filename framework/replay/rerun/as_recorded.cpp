@@ -6,6 +6,7 @@
 #include "replay/rerun/bench.hpp"
 #include "replay/rerun/carried_events.hpp"
 #include "replay/rerun/compare.hpp"
+#include "replay/rerun/step_records.hpp"
 
 #include <algorithm>
 #include <array>
@@ -49,6 +50,7 @@ class AsRecorded {
         tables_(participant.tables()),
         bench_(part, participant),
         plan_(plan),
+        case_(one),
         header_(one.header()),
         queue_(plan.items.begin(), plan.items.end()),
         keeps_events_(one.header().keeps_events() || (one.header().for_test() && !one.header().takes_any_field())),
@@ -166,6 +168,7 @@ class AsRecorded {
 
   Did repeat_attempt(PlannedRun run, const control::v1::StepRecord* record) {
     run.record = record;
+    undo_later_edits(part_, case_, run);
     const auto changed = tables_.changed_tables();
     auto did = attempt(run, {}, now_, Keep::never);
     tables_.changed_tables() = changed;
@@ -179,8 +182,12 @@ class AsRecorded {
     for (const auto* record : run.failed_attempts) {
       if (waits_.contains(record))
         unchecked.insert("an earlier attempt, which has waited for another event, and now does not");
-      if (!run.missing.empty() || run.record == nullptr || !is_step_failure(record->error())) continue;
+      const bool is_due = is_older_export(header_) ? is_step_failure(record->error()) : !is_not_yet(record->error());
+      if (!run.missing.empty() || run.record == nullptr || !is_due) continue;
       const auto did = repeat_attempt(run, record);
+      if (std::ranges::any_of(record->effect(), &control::v1::Effect::redacted_result) && did.watch.unanswerable &&
+          !is_older_export(header_))
+        unchecked.insert("a failed attempt, whose results are redacted; an export needs --with-personal-data");
       if (!did.watch.judged_differently.empty() && !keeps_events_) {
         const auto& all = header_.step_record();
         run.record = record;
@@ -357,6 +364,7 @@ class AsRecorded {
   OwnTables& tables_;
   Bench bench_;
   const Plan& plan_;
+  const casefile::v1::Case& case_;
   const casefile::v1::Header& header_;
   std::list<Item> queue_;
   std::list<Run> lines_;

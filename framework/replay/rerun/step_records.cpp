@@ -145,6 +145,20 @@ std::map<std::string, std::optional<std::string>> edited_payloads(const casefile
   return edits;
 }
 
+void undo_later_edits(const runtime::Part& part, const casefile::v1::Case& one, PlannedRun& run) {
+  if (run.start != casefile::v1::Run::EVENT || !edited_payloads(one, part.name()).contains(run.cause.id)) return;
+  const auto event = std::ranges::find(one.event(), run.cause.id, &casefile::v1::RecordedEvent::id);
+  if (event == one.event().end() || event->type() != run.heard.type) return;
+  auto payload = event->payload();
+  for (const auto& record : one.header().step_record()) {
+    if (&record == run.record) break;
+    if (record.participant() == part.name() && record.has_edited_payload() && record.cause_id() == run.cause.id)
+      payload = record.edited_payload();
+  }
+  auto message = part.parse(event->type(), "");
+  if (message->ParseFromString(payload)) run.trigger = part.trigger_for(*run.step, std::move(message));
+}
+
 void attach_step_records(const runtime::Part& part, const casefile::v1::Case& one, Plan& plan) {
   const auto& records = one.header().step_record();
   std::vector<const StepRecord*> commands;

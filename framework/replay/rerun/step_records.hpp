@@ -14,4 +14,7 @@ namespace quadrille::rerun {
 /// Gives each run its step record, and adds the runs that recorded no event. `one` must outlive the plan.
 void attach_step_records(const runtime::Part& part, const casefile::v1::Case& one, Plan& plan);
 
+/// Gives the run the trigger that its record had, if an operator has edited that message since.
+void undo_later_edits(const runtime::Part& part, const casefile::v1::Case& one, PlannedRun& run);
+
 }  // namespace quadrille::rerun

@@ -89,6 +89,41 @@ TEST(Rerun, CountsARunThatItCannotRepeatAsNotCheckedExceptInAnOlderCaseFile) {
   }
 }
 
+TEST(Rerun, RepeatsARedactedAttemptWithTheTriggerThatItHad) {
+  struct Watching : Participant {
+    shop::payment::PaymentService service;
+    Participant& inner = service;
+    std::vector<std::string> triggers;
+    const google::protobuf::ServiceDescriptor& contract() const override { return inner.contract(); }
+    std::string_view fingerprint() const override { return inner.fingerprint(); }
+    std::unique_ptr<Aggregate> new_aggregate() const override { return inner.new_aggregate(); }
+    runtime::MessagePtr handle(int index, const google::protobuf::Message& trigger, const Aggregate& state,
+                               Step& step) override {
+      triggers.push_back(trigger.SerializeAsString());
+      return inner.handle(index, trigger, state, step);
+    }
+  } payment;
+  auto one = cases_of(shop::record_shop(payment.service, 1)).back();
+  const auto placed = *std::ranges::find(one.event(), "shop.order.v1.OrderPlaced", &casefile::v1::RecordedEvent::type);
+  one.clear_event();
+  *one.add_event() = placed;
+  shop::order::v1::OrderPlaced edited;
+  edited.set_order_id(placed.key());
+  const auto add = [&](const char* step) {
+    auto* record = one.mutable_header()->add_step_record();
+    record->set_participant("payment");
+    record->set_step(step);
+    record->set_key(placed.key());
+    record->set_cause_id(placed.id());
+    return record;
+  };
+  add("Authorize")->set_error("(redacted)");
+  add("")->set_edited_payload(edited.SerializeAsString());
+  add("Authorize");
+  static_cast<void>(Rerunner(payment).run(one));
+  EXPECT_EQ(payment.triggers, (std::vector{placed.payload(), edited.SerializeAsString()}));
+}
+
 TEST(Replayed, StepRunsInTheRoundOfItsRecordedTrace) {
   struct NeedsThirdRound : testing::ReplayedBase {
     shop::shipping::ShippingService service;

@@ -3,6 +3,7 @@
 #include "contract/personal.hpp"
 #include "core/sha256.hpp"
 #include "core/uuid.hpp"
+#include "quadrille/error.hpp"
 #include "quadrille/v1/options.pb.h"
 
 #include <google/protobuf/dynamic_message.h>
@@ -114,7 +115,9 @@ void redact_earlier_errors(casefile::v1::Header& header) {
     time = std::max<std::int64_t>(time, record.time_us());
   }
   for (auto& record : *header.mutable_step_record())
-    if (!record.error().empty() && record.time_us() < latest.at(run_of(record))) record.set_error("(redacted)");
+    if (!record.error().empty() && record.time_us() < latest.at(run_of(record)))
+      record.set_error(record.error().find(NotYet("").what()) == std::string::npos ? "(redacted)"
+                                                                                   : NotYet("(redacted)").what());
 }
 
 }  // namespace
