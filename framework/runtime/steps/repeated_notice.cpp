@@ -61,10 +61,9 @@ void RepeatedNotice::note(const control::v1::Effect& effect) {
   const auto& function = effect.function();
   const bool ends_hold = function == "release" || function == "settle";
   has_read_ |= !effect.row().empty() || ends_hold;
-  if (function == "add" || function == "hold") was_denied_ |= effect.number() == 0;
   if (function != "sql" || !effect.row().empty()) return;
   const auto shape = shape_of(effect.argument(0));
-  was_denied_ |= !effect.sqlstate().empty() || (shape.returns_rows && !shape.only_reads());
+  was_denied_ |= !effect.sqlstate().empty() || (shape.returns_rows && shape.verb == "insert");
 }
 
 std::string RepeatedNotice::objection_to(const Message& event) const {
@@ -72,7 +71,7 @@ std::string RepeatedNotice::objection_to(const Message& event) const {
   if (type == nullptr) return "it brings no event";
   const auto brings = "it brings " + type->short_name;
   if (!recorded_) return type->failure ? "" : brings + " after its wait has ended";
-  if (type->failure) return was_denied_ ? objection_by_fields() : brings + " after " + earlier_->type->short_name;
+  if (type->failure) return brings + " after " + earlier_->type->short_name;
   const auto& first = success_in(step_, *recorded_);
   const auto& second = success_in(step_, event);
   if (are_consistent(part_, first, second)) return {};

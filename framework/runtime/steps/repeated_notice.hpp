@@ -18,7 +18,7 @@ class RepeatedNotice {
   RepeatedNotice(const Part& part, const contract::Step& step, const Message& notice, const history::Fact* earlier);
 
   void note(const control::v1::Effect& effect);
-  /// The run may have failed only because the recorded success has done the same before.
+  /// The run may have thrown only because the recorded success has done the same before.
   [[nodiscard]] bool explains_failure() const { return recorded_ && was_denied_; }
 
   // An objection is a clause, and is empty for a repetition.
@@ -33,7 +33,7 @@ class RepeatedNotice {
   const history::Fact* earlier_;
   MessagePtr recorded_;      ///< null unless `earlier_` is a success of the step
   bool has_read_ = false;    ///< the database has given the run a value, such as a new invoice number
-  bool was_denied_ = false;  ///< a statement was rejected or has found no row to change, or a resource was not free
+  bool was_denied_ = false;  ///< a statement was rejected, or an INSERT has met its row
 };
 
 }  // namespace quadrille::runtime

@@ -60,7 +60,7 @@ bool StepContext::hold(std::string_view resource, std::int64_t amount) {
     held_.emplace(resource, before);
   else
     runner_.calls().unreversed().note_denial();
-  return holds;
+  return holds || runner_.only_compares();
 }
 
 std::int64_t StepContext::use_resource(Use kind, std::string_view resource, std::int64_t amount) const {
@@ -142,7 +142,7 @@ bool StepContext::add(std::string_view resource, std::int64_t delta) {
   const bool done = use_resource(Use::add, resource, delta) != 0;
   changes_.push_back({std::string(resource), delta, done});
   if (!done) runner_.calls().unreversed().note_denial();
-  return done;
+  return done || runner_.only_compares();  // the recorded result may have taken the last of it
 }
 
 std::chrono::milliseconds StepContext::from_this_attempt(std::chrono::milliseconds delay) const {

@@ -157,5 +157,16 @@ TEST_F(LaterResults, SettlingACallRetriesItsParkedNotice) {
   EXPECT_TRUE(records("1", "Charged"));
 }
 
+TEST_F(LaterResults, FailureAfterASuccessIsParkedAlsoIfItsChangesFindNothing) {
+  garage_.on_failure = [](Step& step) {
+    static_cast<void>(step.take("fee", 1));
+    step.query<int>("UPDATE orders SET cents = 0 WHERE id < 0 RETURNING cents");
+  };
+  start(garage_);
+  book("now", "Handed");
+  notify("now", "failed");
+  EXPECT_THAT(parked(), HasSubstr("it brings Declined after Charged"));
+}
+
 }  // namespace
 }  // namespace hire
