@@ -13,6 +13,7 @@ quadrille_library(runtime
     commands/saga_result.cpp
     commands/submitted_calls.cpp
     commands/openapi.cpp
+    commands/overtaken_withdrawal.cpp
     commands/event_fields.cpp
     commands/list_request.cpp
     commands/sql_list.cpp

@@ -49,7 +49,7 @@ void StepCalls::withdraw(const Deadline& timer, const std::function<Withdrawn()>
   const Index last = owed.calls.empty() || how == Withdrawn::done ? Index() : *owed.calls.rbegin();
   // A retry may find out that it no longer needs a call.
   for (std::size_t i = 0; run_.cause.withdraws && i < records_.size(); ++i)
-    if (journal.reached.insert(i).second) owed.calls.insert(i);
+    if (is_own(records_[i]) && journal.reached.insert(i).second) owed.calls.insert(i);
   for (const auto index : owed.calls) {
     errors_.erase(index);
     if (index == last) records_[index].thrown = Thrown::nothing;

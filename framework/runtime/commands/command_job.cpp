@@ -186,6 +186,7 @@ void CommandJob::prepare_calls(TimePoint now) {
 }
 
 void CommandJob::leave_to_caller() {
+  withdrawal_.find({}, cause_);  // nothing could run the step again
   // Without a key it is not resumed. Erasure needs the payload to tell whom the calls are about.
   control::v1::StoredCommand stored;
   stored.set_payload(command_->SerializeAsString());
@@ -211,6 +212,7 @@ bool CommandJob::join_saga(JobRows& rows) {
   }
   if (wait_.state != Wait::State::unknown) {
     cause_ = wait_.cause;
+    withdrawal_.find(rows.calls, cause_);
     cause_.request = command_suffix(request_.idempotency_key);
   }
   if (step_.declared->cancels && wait_.state != Wait::State::unknown) {
@@ -252,10 +254,11 @@ void CommandJob::decide(UnitOfWork& unit) const {
   is_stale_ = request_.if_match && !matches_version(*request_.if_match, unit.version(about.key)) &&
               std::ranges::none_of(unit.journal().calls.records, &CallRecord::is_open);
   if (is_stale_) throw Error(Disposition::park, "the aggregate does not have the version in If-Match");
-  unit.run(step_, *command_, cause_);
+  withdrawal_.run(unit, context_.part, step_, *command_, cause_);
 }
 
 void CommandJob::record(JobRows& rows, bool admitted) {
+  if (admitted && state.decision) withdrawal_.record(rows, retry_);
   if (admitted && state.decision) store_response(rows, *state.decision);
   if (admitted && state.failure && !has_open_call()) close_attempt(state.calls.records, true, rows.now);
   if (!state.calls.timer && !timer_) return;

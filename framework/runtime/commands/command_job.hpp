@@ -1,6 +1,7 @@
 #pragma once
 
 #include "runtime/commands/command_request.hpp"
+#include "runtime/commands/overtaken_withdrawal.hpp"
 #include "runtime/engine/engine.hpp"
 #include "runtime/steps/retry_policy.hpp"
 #include "runtime/steps/waits.hpp"
@@ -84,6 +85,7 @@ class CommandJob : public Job {
   std::promise<http::Response> promise_;
   bool answered_ = false;
   bool is_replayed_ = false;
+  mutable OvertakenWithdrawal withdrawal_;
   mutable std::atomic<bool> is_stale_ = false;  ///< its last run has failed the If-Match header
 };
 

@@ -24,6 +24,7 @@ struct Cause {
   std::string command_key{};         ///< of an orchestrator's command; the same when it is sent again
   bool is_scenario = false;          ///< a unit test, whose triggers have neither a saga nor a history of their own
   bool withdraws = false;            ///< only the withdrawal of the step runs, for the pending event `id`
+  bool is_paid = false;  ///< of a withdrawal: the success has arrived, so its call is refused without being sent
 };
 
 }  // namespace quadrille::runtime

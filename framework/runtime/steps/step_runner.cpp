@@ -206,7 +206,7 @@ void StepRunner::log(detail::LogLevel level, std::string_view text) const {
 
 void StepRunner::send(detail::OutsideCall& call) {
   if (call.older) return call.older(&older());
-  if (!call.is_read && is_too_late_to_withdraw_)
+  if (!call.is_read && run_.cause.is_paid)
     throw Error(Disposition::park, "the withdrawal was not sent again, because the success has arrived");
   if (!call.is_read && follows_result_ && answer_from_earlier_run(call)) return;
   if (only_compares() && !call.is_read)

@@ -118,7 +118,6 @@ class StepRunner final : public detail::Runner {
   bool is_discarded_ = false;
   bool has_lost_answer_ = false;
   bool is_withdrawing_ = false;
-  bool is_too_late_to_withdraw_ = false;  ///< its function still runs, so that its changes before the call commit
   bool has_undone_withdrawal_ = false;
   bool has_own_effect_ = false;      ///< outside of a withdrawal
   bool has_database_error_ = false;  ///< in its last effect

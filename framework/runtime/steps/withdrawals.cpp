@@ -36,11 +36,6 @@ void StepRunner::withdraw_pending(const detail::StepCode& code, const Message* o
 
 void StepRunner::retry_withdrawal(const detail::StepCode& code) {
   const auto* finisher = contract::finisher_of(run_.part.declared(), run_.step);
-  const auto is_late_success = [&](const history::Fact& fact) {
-    return finisher != nullptr && fact.type->name == finisher->late && fact.cause_id == run_.cause.id;
-  };
-  is_too_late_to_withdraw_ = std::ranges::any_of(admission_.facts(), is_late_success) &&
-                             std::ranges::none_of(run_.journal.calls.records, &CallRecord::has_answer);
   for (const auto& fact : admission_.facts())
     if (fact.id == run_.cause.id && finisher != nullptr && code.withdraw)
       return withdraw(code, run_.part.step(finisher->name), fact);
@@ -72,10 +67,11 @@ void StepRunner::withdraw(const detail::StepCode& code, const PlannedStep& finis
       return done;
     } catch (const std::exception& error) {
       const auto* known = dynamic_cast<const Error*>(&error);
-      const bool is_final = known != nullptr && known->disposition() == Disposition::park;
+      const bool is_final = known != nullptr && known->disposition() == Disposition::park &&
+                            known->reason_class() != ReasonClass::configuration;
       const bool is_refused = is_final && (begun_calls_ > earlier_calls || lacks_reference);
       if (calls_.is_stopped() || has_database_error_ || (cause.withdraws && !is_refused)) throw;
-      if (is_refused && (is_too_late_to_withdraw_ || lacks_reference)) return done;
+      if (is_refused && (cause.is_paid || lacks_reference)) return done;
       log(detail::LogLevel::warn,
           "the withdrawal of " + pending.type->short_name +
               (is_refused ? " was refused, and `quadrille calls list` shows it until the result arrives: "

@@ -168,5 +168,24 @@ TEST_F(LaterResults, FailureAfterASuccessIsParkedAlsoIfItsChangesFindNothing) {
   EXPECT_THAT(parked(), HasSubstr("it brings Declined after Charged"));
 }
 
+TEST_F(LaterResults, ChangesOfAWithdrawalPrecedeTheLateSuccessThatOvertakesIt) {
+  garage_.withdraw = [this](Step& step) {
+    step.query("UPDATE orders SET cents = 2 * cents WHERE id = 1");
+    step.call("withdraw", [&](const std::string&) {
+      if (++garage_.captures > 1) throw quadrille::RetryAfter(std::chrono::hours(1), "too many requests");
+      throw quadrille::Error(quadrille::Disposition::park, "wrong token", quadrille::ReasonClass::configuration);
+    });
+  };
+  start(garage_);
+  book("1");
+  post("/cancel", {{"id", "1"}});
+  ASSERT_TRUE(quadrille::eventually([&] { return garage_.captures == 2; }));
+  notify("1", "paid");
+  EXPECT_TRUE(records("1", "LateChargeUndone"));
+  EXPECT_THAT(listed(), ::testing::IsEmpty());
+  EXPECT_EQ(as_owner("SELECT cents FROM orders WHERE id = 1"), "21");
+  EXPECT_EQ(garage_.captures, 2);
+}
+
 }  // namespace
 }  // namespace hire

@@ -1,0 +1,41 @@
+#include "runtime/commands/overtaken_withdrawal.hpp"
+
+#include "core/withdrawal.hpp"
+#include "runtime/engine/timer_retry.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+
+void OvertakenWithdrawal::find(std::span<const CallRecord> calls, const Cause& wait) {
+  calls_.clear();
+  for (const auto& call : calls)
+    if (call.is_pending() && is_withdrawal(call.step) && call.cause_id == wait.id) calls_.push_back(call);
+  if (std::ranges::any_of(calls_, &CallRecord::has_answer)) calls_.clear();  // it runs to its outcome
+  if (calls_.empty()) is_paid_ = false;
+}
+
+void OvertakenWithdrawal::run(UnitOfWork& unit, const Part& part, const PlannedStep& step,
+                              const google::protobuf::Message& notice, const Cause& wait) {
+  const bool is_owed = !calls_.empty();
+  if (is_paid_) {
+    auto cause = wait;
+    cause.withdraws = cause.is_paid = true;
+    unit.run(part.step(step.declared->finishes), v1::Timer(), cause);
+  }
+  const bool succeeds = !unit.run(step, notice, wait).recorded.empty() && !step.declared->finishes.empty();
+  if (succeeds && is_owed && !is_paid_.exchange(true))
+    throw Contention("a withdrawal has to precede this late success");
+}
+
+void OvertakenWithdrawal::record(JobRows& rows, const RetryPolicy& retry) const {
+  if (!is_paid_) return;
+  auto calls = calls_;
+  for (auto& call : calls) apply(call, CallEvent::only_read);
+  close_attempt(calls, true, rows.now);
+  rows.transaction.calls().put(calls);
+  for (const auto& timer : rows.transaction.deadlines().find(std::span(&calls.front().job, 1)))
+    finish_timer(rows.transaction, rows.speaker, retry, timer, rows.now);
+}
+
+}  // namespace quadrille::runtime
