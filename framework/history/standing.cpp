@@ -8,17 +8,10 @@
 #include "history/supervision.hpp"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 namespace quadrille::history {
 namespace {
-
-constexpr std::array<std::pair<State, std::string_view>, 5> state_names{{{State::running, "RUNNING"},
-                                                                         {State::compensating, "COMPENSATING"},
-                                                                         {State::completed, "COMPLETED"},
-                                                                         {State::cancelled, "CANCELLED"},
-                                                                         {State::stuck, "STUCK"}}};
 
 State end_state(const Declared& declared, const Instance& instance, const std::vector<Wait>& waits) {
   const auto has = [&](v1::SagaRole::Role role) {
@@ -296,28 +289,6 @@ void resolve(Standing& standing) {
 }
 
 }  // namespace
-
-std::string_view name_of(State state) {
-  return std::ranges::find(state_names, state, &std::pair<State, std::string_view>::first)->second;
-}
-
-std::string_view name_of(Pivot pivot) {
-  switch (pivot) {
-    case Pivot::open:
-      return "open";
-    case Pivot::passed:
-      return "passed";
-    case Pivot::refused:
-      return "refused";
-  }
-  return "open";
-}
-
-std::optional<State> state_of(std::string_view name) {
-  const auto found = std::ranges::find(state_names, name, &std::pair<State, std::string_view>::second);
-  if (found == state_names.end()) return std::nullopt;
-  return found->first;
-}
 
 State state_of(const Declared& declared, const Instances& instances, const Instance& instance) {
   if (std::ranges::any_of(violations(declared, instance), &Violation::needs_operator)) return State::stuck;
