@@ -59,7 +59,8 @@ class StepCalls {
   /// The stored calls of the saga on this aggregate, without those of the running job.
   [[nodiscard]] std::vector<CallRecord> of_other_jobs() const;
   /// Gives `call` the answer of the first equal call in `made`, and removes that. False if there is none.
-  [[nodiscard]] static bool take_answer(std::vector<CallRecord>& made, detail::OutsideCall& call);
+  /// With `any_values`, the body and the numbers of a request do not count.
+  [[nodiscard]] static bool take_answer(std::vector<CallRecord>& made, detail::OutsideCall& call, bool any_values);
 
   void step_returned() const;
   /// Called while the step's exception is handled. `by_effect`: a function of Step has thrown it.

@@ -53,7 +53,8 @@ bool StepRunner::answer_from_earlier_run(detail::OutsideCall& call) {
       return immediate == nullptr || made.step != run_.step.finishes || made.cause_id != immediate->cause_id;
     });
   }
-  return StepCalls::take_answer(*earlier_calls_, call);
+  return StepCalls::take_answer(*earlier_calls_, call, false) ||
+         (repeated_ && repeated_->has_read() && StepCalls::take_answer(*earlier_calls_, call, true));
 }
 
 MessagePtr StepRunner::as_late(MessagePtr outcome) const {

@@ -18,6 +18,8 @@ class RepeatedNotice {
   RepeatedNotice(const Part& part, const contract::Step& step, const Message& notice, const history::Fact* earlier);
 
   void note(const control::v1::Effect& effect);
+  /// The database has given the run a value that may differ from the first one, such as an invoice number.
+  [[nodiscard]] bool has_read() const { return has_read_; }
   /// The run may have thrown only because the recorded success has done the same before.
   [[nodiscard]] bool explains_failure() const { return recorded_ && was_denied_; }
 
@@ -31,8 +33,8 @@ class RepeatedNotice {
   const contract::Step& step_;
   const Message& notice_;
   const history::Fact* earlier_;
-  MessagePtr recorded_;      ///< null unless `earlier_` is a success of the step
-  bool has_read_ = false;    ///< the database has given the run a value, such as a new invoice number
+  MessagePtr recorded_;  ///< null unless `earlier_` is a success of the step
+  bool has_read_ = false;
   bool was_denied_ = false;  ///< a statement was rejected, or an INSERT has met its row
 };
 

@@ -22,6 +22,7 @@ TEST_F(LaterResults, RepeatedNoticeLeavesNothingBehindWhateverItsStatements) {
     step.give("points", 1);
     charged.set_account(
         step.sql(statements.at(step.key().substr(4)), std::vector{step.key()}).at(0).at(0).value_or(""));
+    step.call("send invoice " + charged.account(), [&](const std::string&) { ++garage_.captures; });
     return charged;
   };
   start(garage_);
@@ -37,7 +38,7 @@ TEST_F(LaterResults, RepeatedNoticeLeavesNothingBehindWhateverItsStatements) {
   }
   EXPECT_EQ(as_owner("SELECT count(*) FROM invoices"), "8");
   EXPECT_EQ(total("points"), "8");
-  EXPECT_EQ(garage_.captures, 8);
+  EXPECT_EQ(garage_.captures, 16);
 }
 
 TEST_F(LaterResults, RepeatedNoticeIsNotRefusedForWhatTheFirstOneHasTaken) {
