@@ -15,6 +15,9 @@ namespace quadrille::runtime {
 /// What a command that continues a saga adds to that name.
 [[nodiscard]] std::string command_suffix(const std::string& idempotency_key);
 
+/// The id of the timer that retries the withdrawal of this pending event.
+[[nodiscard]] std::string withdrawal_timer_id(const std::string& pending_id);
+
 /// The outside calls of one run of a step. It carries out what decide_call() decides, and stores the results.
 class StepCalls {
  public:

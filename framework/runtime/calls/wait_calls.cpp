@@ -1,5 +1,6 @@
 // The part of StepCalls that concerns the calls of one wait, which several jobs share.
 #include "core/key.hpp"
+#include "core/uuid.hpp"
 #include "runtime/calls/step_calls.hpp"
 
 #include <algorithm>
@@ -12,6 +13,8 @@ namespace {
 IdempotencyKeys::Name proof_of_result(const std::string& pending_id) { return {":result", pending_id}; }
 
 }  // namespace
+
+std::string withdrawal_timer_id(const std::string& pending_id) { return name_uuid(withdrawal_of(pending_id)); }
 
 std::vector<CallRecord> StepCalls::of_other_jobs() const {
   std::vector<CallRecord> calls;
@@ -78,7 +81,7 @@ void StepCalls::close_withdrawal() {
           call.expires_at = now + call_retention;
         }
         if (!calls.empty()) transaction.calls().put(calls);
-        if (!transaction.deadlines().hurry(cause.saga_id, name, now).empty())
+        if (!transaction.deadlines().find(std::vector{withdrawal_timer_id(cause.id)}).empty())
           transaction.idempotency().put({{proof_of_result(cause.id), {.status = 200}}}, call_retention_without_end);
       });
 }

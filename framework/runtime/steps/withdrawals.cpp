@@ -1,7 +1,6 @@
 // The part of StepRunner that withdraws what a step waits for. The step that ends the wait makes the first try, and a
 // timer makes the others, so that the saga ends on time.
 #include "contract/later_results.hpp"
-#include "core/uuid.hpp"
 #include "runtime/steps/personal_text.hpp"
 #include "runtime/steps/step_runner.hpp"
 
@@ -50,7 +49,7 @@ void StepRunner::withdraw(const detail::StepCode& code, const PlannedStep& finis
   constexpr std::chrono::milliseconds first_pause{1000};
   const auto& cause = run_.cause;
   const auto event = run_.part.parse(pending.type->name, pending.payload);
-  Deadline timer{.id = name_uuid(withdrawal_of(pending.id)),
+  Deadline timer{.id = withdrawal_timer_id(pending.id),
                  .step = withdrawal_of(finisher.declared->finishes),
                  .key = cause.key,
                  .saga_id = cause.saga_id,

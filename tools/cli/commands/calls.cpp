@@ -3,6 +3,7 @@
 #include "cli/commands/person.hpp"
 #include "core/time_text.hpp"
 #include "core/timestamp.hpp"
+#include "core/withdrawal.hpp"
 #include "support/deployment/asker.hpp"
 #include "support/terminal/table.hpp"
 #include "support/terminal/watch.hpp"
@@ -42,9 +43,13 @@ int list_calls(CallsOptions options) {
       if (answer.has_failure()) exit_code = report_failure(answer, calls_listing);
       if (answer.calls().more()) std::cerr << participant << " has more calls with an unknown result\n";
       for (const auto& call : answer.calls().call()) {
+        const bool has_failed = is_withdrawal(call.step()) && !call.pending();
         const auto started = to_time(call.started_at());
         rows.push_back({participant, call.step(), call.aggregate(), terminal::age_text(SystemClock().now() - started),
-                        call.answered() ? "answered" : "unknown", call.pending() ? "yes" : "no", call.key()});
+                        call.answered() ? "answered"
+                        : has_failed    ? "failed"
+                                        : "unknown",
+                        call.pending() ? "yes" : "no", call.key()});
         json.push_back({{"participant", participant},
                         {"step", call.step()},
                         {"aggregate", call.aggregate()},
