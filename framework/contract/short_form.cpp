@@ -117,7 +117,8 @@ const Descriptor* copied_event(const google::protobuf::MethodDescriptor& method)
   for (int i = 0; i < method.service()->method_count(); ++i)  // only the pending event of a waiting step arms a timer
     if (const auto other = step_option(*method.service()->method(i));
         other.finishes().step() == option.timeout().armed_by() && other.continues_size() == 1)
-      return method.file()->FindMessageTypeByName(other.continues(0));
+      return method.file()->pool()->FindMessageTypeByName(std::string(method.file()->package()) + "." +
+                                                          other.continues(0));
   const auto* arming = method.service()->FindMethodByName(option.timeout().armed_by());
   const auto* event = arming == nullptr ? nullptr : arming->output_type();
   if (event != nullptr && !is_event(*event) && event->field_count() > 0) event = event->field(0)->message_type();

@@ -4,6 +4,7 @@
 #include "checker/check.hpp"
 #include "checker/load.hpp"
 #include "checker/report.hpp"
+#include "contract/expand.hpp"
 #include "local_servers/embedded/child_process.hpp"
 #include "open_approval.steps.hpp"
 #include "patterns/checkout.hpp"
@@ -274,6 +275,12 @@ TEST(PendingContracts, AreSound) {
     option (quadrille.v1.step) = { timeout { armed_by: "Charge" after { seconds: 60 } } settles: "Charge" reason: "late" };
   } rpc Refund()"),
             "");
+}
+
+TEST(PendingContracts, ATimerFindsItsPendingEventInTheLongForm) {
+  const quadrille::contract::Expansion expansion({pending_retry::Pending::descriptor()->file()});
+  const auto reading = quadrille::contract::read(expansion.changed());
+  EXPECT_EQ(reading.model.find_participant("payment")->find_step("Lapse")->copies, "pending_retry.Pending");
 }
 
 TEST(PendingContracts, ACompensationClosesTheWaitOfACallbackWithoutBecomingItsRival) {
