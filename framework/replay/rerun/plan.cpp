@@ -249,8 +249,8 @@ class Planner {
                recorded.type + " carries";
     try {
       const auto event = std::move(part_.read(recorded.type, recorded.payload).at(0));
-      const auto* input = part_.participant().contract().method(step.index)->input_type();
-      run.trigger.reset(google::protobuf::MessageFactory::generated_factory()->GetPrototype(input)->New());
+      run.trigger = part_.parse(step.declared->input, "");
+      const auto* input = run.trigger->GetDescriptor();
       for (int i = 0; i < input->field_count(); ++i) run.unknown_fields.emplace(input->field(i)->name());
       if (part_.orchestrates())
         if (const auto* context =

@@ -17,7 +17,10 @@ class WatchedStep final : public runtime::EffectStep {
   WatchedStep(Step& inner, Watch& watch, Ledger& ledger, OwnTables& tables)
       : EffectStep(inner), inner_(inner), watch_(watch), ledger_(ledger), tables_(tables) {}
 
-  void note_exchange(std::function<void()> /*undone*/) override { inner_.note_exchange(std::exchange(undo_, {})); }
+  void note_exchange(std::function<void()> /*undone*/) override {
+    // The add() of a repeated notice is answered from its record, and does not get here.
+    if (undo_) inner_.note_exchange(std::exchange(undo_, {}));
+  }
 
   /// A rerun must not charge a card again.
   void run_call(detail::OutsideCall& call) const override {
@@ -57,6 +60,7 @@ class WatchedStep final : public runtime::EffectStep {
     return amount;
   }
   [[nodiscard]] bool add(std::string_view resource, std::int64_t delta) override {
+    undo_ = [] {};
     if (delta < 0) {
       answer_from_outcome("whether " + std::to_string(-delta) + " of " + std::string(resource) + " was free");
       note_wanted(resource, -delta, !watch_.said_no);
