@@ -14,7 +14,7 @@ endfunction()
 # Compilers.
 weigh(3 200 "Released.*ProgramBuilds" "Installed.(Begins|IsEnough)" "Walkthrough.Finds" ToTest OldSystem)
 # Clusters and fault campaigns.
-weigh(3 190 Chaos ".*OnACluster" ComposeServers)
+weigh(3 190 Chaos ".*OnACluster" ComposeServers FeatureMix.IsRight)
 # Three NATS servers hold hundreds of elections here, beside eight services.
 weigh(6 210 ChaosOnACluster)
 # Browsers.

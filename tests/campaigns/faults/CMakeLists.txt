@@ -8,5 +8,5 @@ quadrille_tests(chaos_tests IN chaos_test
   DEPS bookkeeper_contract quadrille::cluster_faults quadrille::dev quadrille::embedded quadrille::jetstream quadrille::shop_load quadrille::small_disk quadrille::tcp_link
        quadrille::test_support quadrille::traffic QuadrilleDep::httplib QuadrilleDep::pqxx nlohmann_json::nlohmann_json)
 quadrille_tests(sql_simulation_tests IN chaos_test
-  SOURCES sql_simulation_test.cpp
-  DEPS bookkeeper_contract quadrille::postgres quadrille::simulation QuadrilleDep::pqxx)
+  SOURCES feature_mix_test.cpp sql_simulation_test.cpp
+  DEPS bookkeeper_contract quadrille::postgres quadrille::random_mixes quadrille::simulation QuadrilleDep::pqxx)

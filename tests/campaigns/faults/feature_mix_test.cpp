@@ -1,0 +1,115 @@
+// Random programs in which the features of contracts, steps, providers and operation meet.
+#include "postgres/postgres_store.hpp"
+#include "support/patterns/mix_run.hpp"
+#include "support/patterns/mix_steps.hpp"
+#include "support/temporary_database.hpp"
+#include "unit/simulation/simulation.hpp"
+
+#include <gmock/gmock.h>
+#include <pqxx/pqxx>
+
+#include <iostream>
+
+namespace patterns {
+namespace {
+
+using simulation::number_from;
+using Combination = std::set<Feature>;
+
+/// The subsets of this size.
+std::set<Combination> combinations_in(Combination features, std::size_t size) {
+  if (size == 0) return {Combination()};
+  std::set<Combination> found;
+  while (!features.empty()) {
+    const auto first = features.extract(features.begin()).value();
+    for (auto rest : combinations_in(features, size - 1)) {
+      rest.insert(first);
+      found.insert(std::move(rest));
+    }
+  }
+  return found;
+}
+
+class FeatureMix : public ::testing::Test {
+ protected:
+  FeatureMix() {
+    pqxx::connection owner(database_.owner_url());
+    pqxx::nontransaction(owner).exec(mix_schema);
+  }
+
+  MixResult run(const RandomMix& mix) try {
+    // A connection draws random names for the statements that are new to it, so each run gets new connections.
+    const auto store = quadrille::postgres::connect({.url = database_.service_url(), .application_name = "mix"});
+    auto result = run_mix(mix, *store);
+    std::string violations;
+    for (const auto& violation : result.violations) violations += "\n- " + violation;
+    if (!violations.empty()) ADD_FAILURE() << mix.outline() << violations;
+    for (const auto& [order, features] : result.features) sagas_.insert(features);
+    return result;
+  } catch (const std::exception& error) {
+    ADD_FAILURE() << mix.outline() << "\n- " << error.what();
+    return {};
+  }
+
+  /// The combinations that have not occurred within one saga, and that `check` does not refuse.
+  [[nodiscard]] std::string unreached(std::size_t size) const {
+    Combination all;
+    for (std::size_t i = 0; i < feature_names.size(); ++i) all.insert(static_cast<Feature>(i));
+    std::string text;
+    for (const auto& wanted : combinations_in(all, size)) {
+      if (wanted.contains(Feature::orchestration) && wanted.contains(Feature::shared)) continue;
+      if (std::ranges::any_of(sagas_, [&](const auto& saga) { return std::ranges::includes(saga, wanted); })) continue;
+      for (const auto feature : wanted)
+        text += feature_names.at(static_cast<std::size_t>(feature)) +
+                std::string(feature == *wanted.rbegin() ? "\n" : " + ");
+    }
+    return text;
+  }
+
+ private:
+  quadrille::support::TemporaryDatabase database_;
+  std::set<Combination> sagas_;
+};
+
+/// tests/campaigns/simulate sets the variables.
+TEST_F(FeatureMix, IsRightForEveryPair) {
+  if (const auto seed = number_from("QUADRILLE_MIX")) {
+    const RandomMix mix(static_cast<std::uint32_t>(*seed));
+    const auto result = run(mix);
+    std::cout << mix.contract() << result.refusal << result.diary;
+    return;
+  }
+  const auto count = number_from("QUADRILLE_MIXES");
+  const auto first = count ? number_from("QUADRILLE_FIRST").value_or(1) : 1;
+  int refused = 0;
+  // A change of the runtime changes the runs, so a few more seeds may be needed for the last pair.
+  const auto needs_more = [&](std::uint64_t done) {
+    return count ? done < *count : done < 48 || (done < 120 && !unreached(2).empty());
+  };
+  for (auto seed = first; needs_more(seed - first); ++seed)
+    if (!run(RandomMix(static_cast<std::uint32_t>(seed))).refusal.empty()) ++refused;
+  EXPECT_EQ(unreached(2), "");
+  if (!count) return;
+  const auto triples = unreached(3);
+  std::cout << "check refused " << refused << " of " << *count << " contracts, and "
+            << std::ranges::count(triples, '\n') << " triples were not reached\n"
+            << triples;
+}
+
+TEST_F(FeatureMix, CheckRefusesAnOrchestratedSharedAggregateWithAHintThatWorks) {
+  RandomMix mix(1);
+  mix.is_orchestrated = true;
+  mix.stations = {{.number = "1", .is_shared = true}, {.number = "2", .is_pivot = true}};
+  EXPECT_THAT(run(mix).refusal, ::testing::HasSubstr("use one key through the saga"));
+  mix.stations.front().is_shared = false;
+  EXPECT_EQ(run(mix).refusal, "");
+}
+
+TEST_F(FeatureMix, RepeatsARunExactly) {
+  const auto diary = run(RandomMix(1)).diary;
+  EXPECT_NE(diary, "");
+  EXPECT_EQ(run(RandomMix(1)).diary, diary);
+}
+
+}  // namespace
+}  // namespace patterns

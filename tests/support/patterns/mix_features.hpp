@@ -1,0 +1,77 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+namespace patterns {
+
+/// A feature counts for a saga when it has taken effect there: a timeout has fired, a loop has gone round, and so on.
+enum class Feature : std::uint8_t {
+  timeout,
+  cancel,
+  wait,
+  waiting_pivot,
+  wait_timer,
+  loop,
+  fan_out,
+  join,
+  shared,
+  orchestration,
+  resources,
+  plain_sql,
+  own_transaction,
+  no_call,
+  one_call,
+  two_calls,
+  keys,
+  no_keys,
+  at_most_once,
+  rate_limit,
+  outage,
+  lost_answer,
+  early_notice,
+  late_notice,
+  repeated_notice,
+  missing_notice,
+  step_limit,
+  two_instances,
+  restart
+};
+
+inline constexpr std::array feature_names{"timeout",
+                                          "cancel",
+                                          "or_waits",
+                                          "waiting pivot",
+                                          "wait's timer",
+                                          "loop",
+                                          "fan-out",
+                                          "join",
+                                          "shared aggregate",
+                                          "orchestration",
+                                          "counted resources",
+                                          "plain SQL",
+                                          "own transaction",
+                                          "no call",
+                                          "one call",
+                                          "two calls",
+                                          "keys",
+                                          "no keys",
+                                          "at most once",
+                                          "429",
+                                          "outage",
+                                          "lost answer",
+                                          "early notice",
+                                          "late notice",
+                                          "repeated notice",
+                                          "missing notice",
+                                          "step limit",
+                                          "two instances",
+                                          "restart"};
+static_assert(feature_names.size() == static_cast<std::size_t>(Feature::restart) + 1);
+
+using FeaturesByOrder = std::map<std::string, std::set<Feature>>;
+
+}  // namespace patterns

@@ -1,0 +1,46 @@
+#pragma once
+
+#include "core/event.hpp"
+#include "ports/calls.hpp"
+#include "quadrille/control/v1/history.pb.h"
+#include "quadrille/participant.hpp"
+#include "support/patterns/mix_bank.hpp"
+#include "tracker/verdict/standing.hpp"
+
+namespace patterns {
+
+/// What a user can see after a run of a RandomMix.
+struct MixEvidence {
+  static constexpr std::int64_t opening_amount = 1000;  ///< of the stock and of each order's credit, at each station
+  struct Seen {
+    quadrille::Event event;
+    std::string name;  ///< without the station's number
+    std::string order;
+    std::string path;
+    std::string reason;
+
+    [[nodiscard]] bool is_success() const { return name == "Charged" || name == "ChargedLate"; }
+  };
+  /// `subject` is an order or a path.
+  [[nodiscard]] std::int64_t count(const std::string& name, const std::string& subject) const;
+
+  std::map<std::string, std::string> orders;  ///< by saga id
+  std::vector<Seen> events;
+  std::map<std::string, std::int64_t> rows;       ///< by mark
+  std::map<std::string, std::int64_t> resources;  ///< how each has changed, summed over the stations
+  std::vector<quadrille::CallRecord> listed_calls;
+  std::vector<std::string> pending_messages;
+  std::vector<quadrille::control::v1::StepRecord> step_records;
+};
+
+using Violations = std::vector<std::string>;
+
+/// Restates the guides, and shares no code with the runtime: every saga ends, and money, credit, stock and rows add up.
+void audit_books(const RandomMix& mix, const MixBank& bank, const MixEvidence& evidence, Violations& violations);
+/// The tracker's states and debts match the bank's ledger at all times, and `conform` accepts the history.
+void audit_history(const quadrille::tracker::Choreography& contracts, const MixBank& bank, const MixEvidence& evidence,
+                   Violations& violations);
+/// A rerun repeats every recorded run of the participant with the same result.
+void audit_reruns(quadrille::Participant& participant, const MixEvidence& evidence, Violations& violations);
+
+}  // namespace patterns

@@ -1,0 +1,68 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace patterns {
+
+/// A stage of a RandomMix. Its step `Charge` takes a payment, and `Refund` compensates that.
+struct Station {
+  enum class Shape : std::uint8_t { line, loop, fan_out, join };
+  enum class Keys : std::uint8_t { kept, none, at_most_once };
+
+  std::string number;  ///< ends the names of its service, steps and events
+  Shape shape = Shape::line;
+  Keys keys = Keys::kept;  ///< of its provider
+  bool is_pivot = false;
+  bool is_at_desk = false;  ///< its steps share their aggregate with the start, the timeout and the cancellation
+  bool is_shared = false;
+  bool waits = false;
+  bool has_timer = false;  ///< that limits its wait
+  bool uses_sdk = false;   ///< Step::call() instead of the provider client
+  bool is_limited = false;
+  std::size_t instances = 1;
+
+  [[nodiscard]] std::string name() const { return "till" + number; }
+  [[nodiscard]] std::string participant() const { return is_at_desk ? "desk" : name(); }
+};
+
+/// What one function of a station does besides returning its event.
+struct Body {
+  enum class Sql : std::uint8_t { none, insert, unique_insert, returning, function };
+  Sql sql = Sql::none;
+  bool counts = false;  ///< it changes counted resources
+  bool writes_first = false;
+  int calls = 0;
+};
+
+/// A random contract in the short form that mixes as many features as possible, with the way in which it is operated.
+/// The participant `desk` starts a saga with the command Order, and cancels it with Revoke. The last station is the
+/// pivot.
+///
+/// A *path* such as "o7/till2/1" names one payment: its order, its station, and its round or item.
+struct RandomMix {
+  explicit RandomMix(std::uint32_t its_seed);
+
+  /// A number below `end` that depends only on the seed and the question, so a repeated step decides the same.
+  [[nodiscard]] std::uint32_t draw(const std::string& question, std::uint32_t end) const;
+  /// Each payment has its own bodies, so one contract stands for many programs.
+  [[nodiscard]] Body body(const std::string& function, const std::string& path) const;
+  [[nodiscard]] const Station& station_of(const std::string& path) const;
+  /// A blank one for a desk without a station.
+  [[nodiscard]] Station station_at(const std::string& participant) const;
+  /// Whether a wait of the station ends without its notice.
+  [[nodiscard]] bool limits_wait(const Station& station) const;
+  [[nodiscard]] std::string outline() const;
+  [[nodiscard]] std::string contract() const;
+
+  std::uint32_t seed;
+  bool is_orchestrated = false;
+  bool has_timeout = false;
+  bool has_cancel = false;
+  std::vector<Station> stations;
+};
+
+[[nodiscard]] inline std::string order_of(const std::string& path) { return path.substr(0, path.find('/')); }
+
+}  // namespace patterns
