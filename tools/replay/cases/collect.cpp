@@ -57,11 +57,31 @@ Case with_history(const std::string& saga_id, std::vector<Event> found,
   return to_case(saga_id, std::move(found));
 }
 
+/// A run without events may have seen events of other sagas that follow the last one of its own.
+void add_seen_events(Case& one, const std::function<std::vector<Event>(const StreamName&)>& history) {
+  auto events = casefile::events_of(one);
+  const auto count = events.size();
+  for (const auto& record : one.header().step_record()) {
+    if (!record.event_id().empty() || record.version() == 0) continue;
+    const auto own = std::ranges::find_if(events, [&](const Event& event) {
+      return event.source == record.participant() && event.stream.key == record.key();
+    });
+    const auto stream = own != events.end() ? own->stream : StreamName{record.participant(), record.key()};
+    if (reach(events)[stream] >= record.version()) continue;
+    std::unordered_set<std::string> seen;
+    for (const auto& event : events) seen.insert(event.id);
+    for (auto& event : history(stream))
+      if (event.version <= record.version() && seen.insert(event.id).second) events.push_back(std::move(event));
+  }
+  if (events.size() > count) *one.mutable_event() = to_case("", std::move(events)).event();
+}
+
 }  // namespace
 
 Case collect(SagaFinder& finder, const std::string& saga_id) {
   auto one = with_history(saga_id, finder.saga(saga_id), [&](const StreamName& name) { return finder.stream(name); });
   finder.add_step_records({&one, 1});
+  add_seen_events(one, [&](const StreamName& name) { return finder.stream(name); });
   return one;
 }
 
@@ -100,6 +120,7 @@ std::uint64_t collect_all(traffic::Source source, const archive::Window& began,
   const auto flush = [&] {
     stored.clear();
     finder.add_step_records(batch);
+    for (auto& one : batch) add_seen_events(one, whole_stream);
     for (const auto& one : std::exchange(batch, {})) take(one, archive.directory().sagas());
   };
   for (std::uint32_t number = 0; number < archive.frames(); ++number) {
