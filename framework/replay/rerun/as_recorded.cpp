@@ -150,6 +150,7 @@ class AsRecorded {
     if (changes) events = carried_.replace(part_, events, did.said, now_ + std::chrono::microseconds(1));
     if (!events.empty()) expect_timers(run, events, did);
     forget_changed_timers(did, changes);
+    for (const auto& change : did.timer_changes) forget_overdue_timer(change.step, change.key);
     append(std::move(events), item.at);
     if (!run.skipped_attempt || changes) return;
     run.record_index = *std::exchange(run.skipped_attempt, std::nullopt);
@@ -244,6 +245,9 @@ class AsRecorded {
   }
 
   void take_silent(PlannedRun run, Line line) {
+    if (run.start == Run::TIMER && !has_diverged_ && header_.step_record_size() > 0 &&
+        run.heard.contract == part_.fingerprint())
+      overdue_timers_.push_back(line);
     auto did = attempt(run, {}, now_, Keep::if_silent);
     *line->mutable_at() = to_timestamp(now_);
     if (run.pending) {
@@ -340,6 +344,16 @@ class AsRecorded {
       });
   }
 
+  /// A timer that is due waits for earlier messages, and one of those may cancel it.
+  void forget_overdue_timer(const std::string& step, const std::string& key) {
+    std::erase_if(overdue_timers_, [&](Line line) {
+      if (line->step() != step || line->key() != key) return false;
+      std::erase_if(undecided_, [&](const Undecided& undecided) { return undecided.line == line; });
+      lines_.erase(line);
+      return true;
+    });
+  }
+
   /// Timers that a step armed and that recorded nothing leave no trace. Those whose time has come within the record are
   /// run at their time.
   void expect_timers(const PlannedRun& run, const std::vector<Event>& recorded, const Did& did) {
@@ -375,6 +389,7 @@ class AsRecorded {
   /// The earlier attempts that threw NotYet.
   std::map<const control::v1::StepRecord*, const PlannedRun*> waits_;
   std::vector<Undecided> undecided_;
+  std::vector<Line> overdue_timers_;  ///< due under the recorded contract too, but without a step record
   TimePoint now_{};
   const bool keeps_events_;
   bool has_diverged_ = false;
