@@ -105,6 +105,17 @@ TEST_F(FeatureMix, CheckRefusesAnOrchestratedSharedAggregateWithAHintThatWorks) 
   EXPECT_EQ(run(mix).refusal, "");
 }
 
+TEST_F(FeatureMix, CheckAcceptsAWaitInALoopAFanOutAndAJoin) {
+  RandomMix mix(1);
+  for (const auto shape : {Station::Shape::loop, Station::Shape::fan_out, Station::Shape::join}) {
+    mix.stations = {{.number = "1", .shape = shape, .waits = true, .has_timer = true},
+                    {.number = "2"},
+                    {.number = "3", .is_pivot = true}};
+    if (shape == Station::Shape::loop) mix.stations.erase(mix.stations.begin() + 1);
+    EXPECT_EQ(run(mix).refusal, "") << mix.outline();
+  }
+}
+
 TEST_F(FeatureMix, RepeatsARunExactly) {
   const auto diary = run(RandomMix(1)).diary;
   EXPECT_NE(diary, "");

@@ -51,7 +51,7 @@ class MixWriter {
   std::string command(const std::string& name) {
     message(name,
             "option (quadrille.v1.event).command_to = 'till#'; string id = 1; "
-            "optional string code_group = 2; optional string code_path = 3; "
+            "optional string group = 2; optional string path = 3; "
             "string command_key = 4 [(quadrille.v1.field).command_key = true];");
     return name;
   }

@@ -1,4 +1,5 @@
 #include "checker/rules.hpp"
+#include "checker/rules/waiting_step.hpp"
 #include "contract/orchestration.hpp"
 
 #include <algorithm>
@@ -30,11 +31,11 @@ bool done_before(const SagaFlow& saga, Graph::Node step, Graph::Node other) {
   std::vector<Graph::Node> success;
   for (const auto next : graph.next(step))
     if (!saga.outside(next) && (graph.is_step(next) || !graph.event(next).failure)) success.push_back(next);
-  return !graph
-              .path(
-                  success, [&](Graph::Node node) { return node == other; },
-                  [&](Graph::Node node) { return saga.outside(node) || node == undo || saga.saga().is_end(node); })
-              .empty();
+  const auto is_avoided = [&](Graph::Node node) {
+    return saga.outside(node) || node == undo || saga.saga().is_end(node) || waiting_step_of(graph, node) == step;
+  };
+  std::erase_if(success, [&](Graph::Node node) { return waiting_step_of(graph, node) == step; });
+  return !graph.path(success, [&](Graph::Node node) { return node == other; }, is_avoided).empty();
 }
 
 /// An orchestrator commands `step` only after the whole group of `earlier` has succeeded. The graph continues from just
@@ -65,11 +66,13 @@ std::vector<Graph::Node> may_be_done(const SagaFlow& saga, Graph::Node sayer) {
     const auto& other = saga.graph().step(sayer);
     return !step.pending.empty() && step.service == other.service && (other.finishes == step.name || other.is_rival_of(step));
   };
+  const auto waiting = waiting_step_of(saga.graph(), sayer);
+  const auto decider = waiting < 0 ? sayer : waiting;
   for (const auto step : saga.steps_of(v1::COMPENSATABLE)) {
     if (ends_its_wait(saga.graph().step(step))) continue;
     if (step == sayer ? saga.graph().is_per_item(step)
                       : (done_before(saga, step, sayer) ||
-                         (without_it.contains(step) && saga.beside(step, sayer) && !saga.depends_on(step, sayer) &&
+                         (without_it.contains(step) && saga.beside(step, sayer) && !saga.depends_on(step, decider) &&
                           !is_commanded_after(saga.graph(), step, sayer))))
       done.push_back(step);
   }

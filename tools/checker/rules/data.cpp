@@ -98,8 +98,9 @@ void key_that_changes(const Context& context) {
         context.add("QDR171", Severity::error, {node, said},
                     graph.label(node) + " consumes " + heard.short_name + " by " + heard.key_field + " and emits " +
                         graph.event(said).short_name + " by " + key + ": the saga's key changes at this step",
-                    "use one key through the saga, or name the trigger's field for the other aggregate with the step "
-                    "option `key`",
+                    graph.conducts(node) ? "use one key through the saga, because an orchestrator finds its saga by it"
+                                         : "use one key through the saga, or name the trigger's field for the other "
+                                           "aggregate with the step option `key`",
                     {}, saga.saga().name);
       }
     }

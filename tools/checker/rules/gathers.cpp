@@ -32,7 +32,8 @@ bool always_has_result(const Graph& graph, Graph::Node item, Graph::Node gather)
     return std::ranges::any_of(step.outcomes, [&](const contract::OutcomeGroup& group) {
       return !group.repeated && !group.events.empty() && (!group.may_be_nothing || has_rival) &&
              std::ranges::all_of(group.events, [&](const auto& name) {
-               return is_sure(graph.event_node(name)) ||
+               // A late success follows the result that has ended its wait.
+               return name == step.late || is_sure(graph.event_node(name)) ||
                       std::ranges::any_of(timers_after(graph, node, graph.event_node(name)), is_sure);
              });
     });

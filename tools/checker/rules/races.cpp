@@ -1,4 +1,5 @@
 #include "checker/rules.hpp"
+#include "checker/rules/waiting_step.hpp"
 
 #include <algorithm>
 #include <set>
@@ -201,6 +202,8 @@ void timeout_beside_the_pivot(const Context& context, const SagaFlow& saga, Grap
         saga.settled_by(pivot, timer) || saga.exclude_each_other(pivot, timer) ||
         (saga.reaches(timer, pivot) && !saga.beside(timer, pivot)) || saga.depends_on(pivot, timer))
       continue;
+    // It stands for a failure of the waiting step, which QDR133 judges.
+    if (waiting_step_of(graph, timer) >= 0 && saga.reaches(timer, pivot)) continue;
     const auto way = graph.path(
         graph.next(timer), [&](Graph::Node node) { return undoes(graph, node); },
         [&](Graph::Node node) { return saga.outside(node) || saga.settled_by(pivot, node); });
