@@ -21,21 +21,6 @@ using casefile::v1::Report;
 using casefile::v1::Run;
 using Keep = Bench::Keep;
 
-casefile::v1::Verdict judge(const Did& did, const Run& run) {
-  const bool differs = !run.difference().empty();
-  if (did.watch.unanswerable) {
-    // Another text of a query may well mean the same.
-    const auto added = std::ranges::count_if(run.difference(), [](const auto& line) { return line.starts_with('+'); });
-    return differs && (added > 1 || !did.watch.stopped_at_new_query) ? casefile::v1::DIFFERENT
-                                                                     : casefile::v1::NOT_RECORDED;
-  }
-  if (!did.error.empty() && run.recorded_error().empty()) return casefile::v1::NEW_ERROR;
-  if (!did.error.empty()) return differs ? casefile::v1::DIFFERENT : casefile::v1::SAME;
-  const bool same = !differs && run.recorded_error().empty();
-  if (same) return casefile::v1::SAME;
-  return did.watch.asked.empty() ? casefile::v1::DIFFERENT : casefile::v1::NOT_RECORDED;
-}
-
 /// Releases before 0.6.0 ignored some attempts. A case file that passed --strict with them must still do so.
 bool is_older_export(const casefile::v1::Header& header) {
   const auto is_by = [&](const char* release) { return header.exported_by().find(release) != std::string::npos; };
@@ -323,7 +308,7 @@ class AsRecorded {
     describe_effects(did.watch, line);
     if (!did.watch.compares_effects)
       line.add_unchecked("holds, timers, SQL and outside calls, because the recording has no step record");
-    line.set_verdict(judge(did, line));
+    line.set_verdict(verdict_of(did, line));
   }
 
   /// A timer that was moved or cancelled did not run at the time for which it was armed.

@@ -83,6 +83,21 @@ void describe_effects(const Watch& watch, casefile::v1::Run& line) {
   if (watch.trigger_time) line.set_trigger_time_us(watch.trigger_time->time_since_epoch().count());
 }
 
+casefile::v1::Verdict verdict_of(const Did& did, const casefile::v1::Run& run) {
+  const bool differs = !run.difference().empty();
+  if (did.watch.unanswerable) {
+    // Another text of a query may well mean the same.
+    const auto added = std::ranges::count_if(run.difference(), [](const auto& line) { return line.starts_with('+'); });
+    return differs && (added > 1 || !did.watch.stopped_at_new_query) ? casefile::v1::DIFFERENT
+                                                                     : casefile::v1::NOT_RECORDED;
+  }
+  if (!did.error.empty() && run.recorded_error().empty()) return casefile::v1::NEW_ERROR;
+  if (!did.error.empty()) return differs ? casefile::v1::DIFFERENT : casefile::v1::SAME;
+  const bool same = !differs && run.recorded_error().empty();
+  if (same) return casefile::v1::SAME;
+  return did.watch.asked.empty() ? casefile::v1::DIFFERENT : casefile::v1::NOT_RECORDED;
+}
+
 Bench::Bench(const runtime::Part& part, WatchedParticipant& participant, Store* store)
     : part_(part), participant_(participant), store_(store != nullptr ? store : &own_store_) {
   participant.ledger().clear();

@@ -66,4 +66,7 @@ class Bench {
   std::set<std::string> keys_;
 };
 
+/// Compares a run with its recording, after describe_effects().
+[[nodiscard]] casefile::v1::Verdict verdict_of(const Did& did, const casefile::v1::Run& run);
+
 }  // namespace quadrille::rerun
