@@ -40,6 +40,7 @@ bool may_oppose(const Part& part, const std::string& name, const contract::Step&
 /// Whether an event of `step` could keep `caller` from running again, although the two are no rivals.
 bool may_stop(const Part& part, const contract::Step& step, const contract::Step& caller) {
   if (std::ranges::count(step.stops, caller.name) > 0) return true;
+  if (step.compensated_by == caller.name) return true;  // another item would change what it has begun to undo
   if (!caller.finishes.empty()) return &step == &caller;
   for (const auto& finisher : part.declared().steps) {
     const auto withdraws = [&](const contract::Step& one) {
@@ -210,6 +211,7 @@ CallsByName CallJournal::conclude(TimePoint now) {
       auto& call = calls.records[index];
       std::tie(call.step, call.job, call.cause_id) = std::tie(timer.step, timer.id, timer.causation_id);
       call.position = ++position;
+      if (position == indexes.size()) call.thrown = CallRecord::Thrown::nothing;  // no later call depends on it now
       call.command_hash.clear();
       if (is_retried) call.stage = CallRecord::Stage::pending;
     }

@@ -61,7 +61,6 @@ void StepCalls::withdraw(const Deadline& timer, const std::function<Withdrawn()>
     if (is_own(records_[i]) && journal.reached.insert(i).second) owed.calls.insert(i);
   for (const auto index : owed.calls) {
     errors_.erase(index);
-    if (index == last) records_[index].thrown = Thrown::nothing;
     if (owed.is_retried) continue;
     if (index == last)
       journal.undecided.insert(index);
@@ -75,7 +74,11 @@ void StepCalls::close_withdrawal() {
   run_.database.write(
       [cause = run_.cause, name = withdrawal_of(run_.step.finishes), now = run_.now](Transaction& transaction) {
         auto calls = transaction.calls().of_saga(cause.saga_id, name, index_key(cause.key));
-        std::erase_if(calls, [&](const CallRecord& call) { return call.cause_id != cause.id || !call.is_abandoned(); });
+        std::erase_if(calls, [&](const CallRecord& call) { return call.cause_id != cause.id; });
+        // The result says nothing about a further call, such as a mail whose answer was lost.
+        const bool has_answer = std::ranges::any_of(calls, &CallRecord::has_answer);
+        std::erase_if(
+            calls, [&](const CallRecord& call) { return !call.is_abandoned() || (has_answer && call.is_unknown()); });
         for (auto& call : calls) {
           call.handed_over = true;
           call.expires_at = now + call_retention;
