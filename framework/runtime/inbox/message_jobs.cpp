@@ -103,7 +103,13 @@ void MessageJob::check_command(const JobRows& rows) {
 
 void MessageJob::record_command(JobRows& rows) const {
   if (about.command_key.empty() || skips_command_ || !state.decision || state.decision->events.empty()) return;
-  const auto refuses = [this](const Event& reply) { return engine_.context().part.event_type(reply.type).failure; };
+  const auto& part = engine_.context().part;
+  const auto is_pivot = [&](const std::string& step) { return part.step(step).declared->kind == v1::PIVOT; };
+  // A pivot whose participant goes on from its failure has not replied yet, and a resend would fork that loop.
+  const auto refuses = [&](const Event& reply) {
+    return part.event_type(reply.type).failure &&
+           (part.started_by(reply.type).empty() || std::ranges::none_of(about.steps, is_pivot));
+  };
   if (std::ranges::none_of(state.decision->events, refuses))
     rows.executed_commands[command_name()] = {event().id, 200, ""};
 }

@@ -116,6 +116,10 @@ TEST_F(FeatureMix, CheckAcceptsAWaitInALoopAFanOutAndAJoin) {
   }
 }
 
+TEST_F(FeatureMix, IsRightForAResentPivotAndALostMailOfAWithdrawal) {
+  for (const auto seed : {1002U, 1026U}) EXPECT_EQ(run(RandomMix(seed)).refusal, "");
+}
+
 TEST_F(FeatureMix, RepeatsARunExactly) {
   const auto diary = run(RandomMix(1)).diary;
   EXPECT_NE(diary, "");
