@@ -28,6 +28,7 @@ struct DeferredStatement {
   std::vector<SqlRow> rows{};  ///< the result that the step has relied on
   bool takes_turn = false;     ///< see RowLocks::take_turn()
   bool repeats_query = false;
+  bool may_return_rows = true;
 };
 
 /// The deferred statements that did not have the expected result, by their indexes.

@@ -22,7 +22,7 @@ BatchStart start_batch(Session& session, const BatchStart::Question& question) {
   if (!question.whole_streams.empty()) commands.push_back(ask_histories(question.whole_streams, {}));
   if (!question.notice_streams.empty())
     commands.push_back(ask_waiting_streams(question.notice_queue, question.notice_streams, {}));
-  if (commands.empty()) return {.leases_held = true};
+  if (commands.empty() && !session.has_unsent()) return {.leases_held = true};
   const auto answers = session.run_all(std::move(commands));
   auto answer = answers.begin();
   BatchStart start{.leases_held = question.leases.empty() || read_leases(*answer++, question.leases)};

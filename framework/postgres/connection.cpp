@@ -1,6 +1,7 @@
 #include "postgres/connection.hpp"
 
 #include "core/uuid.hpp"
+#include "ports/pipeline.hpp"
 #include "postgres/session_setup.hpp"
 #include "postgres/translate.hpp"
 #include "quadrille/sql.hpp"
@@ -81,7 +82,8 @@ std::vector<Rows> Connection::exchange(std::span<const Command> commands) {
   const auto take = [&](const Command& command) {
     auto answer = receive(command.doing(), command.of_step);
     const bool carried_out = answer.carried_out;
-    if (!failure && answer.failure) failure = answer.failure;
+    if (!failure && answer.failure)
+      failure = command.is_assumed ? std::make_exception_ptr(WrongAssumption()) : answer.failure;
     if (carried_out) answers.push_back(std::move(answer.rows));
     return carried_out;
   };

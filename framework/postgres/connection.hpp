@@ -43,6 +43,7 @@ struct Command {
   ParameterList parameters{};
   bool of_step = false;  ///< it runs without our planner settings, and may throw SqlError
   bool recurs = false;   ///< its text is prepared too
+  bool is_assumed = false;  ///< any error is thrown as WrongAssumption
 
   /// What it does, for messages.
   [[nodiscard]] const char* doing() const;

@@ -100,6 +100,8 @@ class PostgresKeyLocks final : public KeyLocks {
   [[nodiscard]] State lock(std::span<const std::string> keys) override;
   void begin(std::span<const Attempt> attempts) override;
   void end(std::span<const Attempt> attempts) override;
+  /// See Pipeline::assume_locked().
+  void assume_locked(std::span<const std::string> keys, const std::map<std::string, Attempt>& attempts);
   void end_or_fail(std::span<const Attempt> attempts) override;
   void blame(const std::string& owner, const std::string& job) override;
   void share_blame(const std::string& owner) override;

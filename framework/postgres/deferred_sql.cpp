@@ -8,10 +8,14 @@ constexpr Statement reserve_alone{"wait for the other steps that write a table",
 constexpr Statement reserve_to_insert{"wait for the steps that change rows of a table",
                                       "SELECT pg_advisory_xact_lock_shared(hashtextextended($1, 1))"};
 
-}  // namespace
+constexpr std::size_t first_part = 4;
 
-DeferredFaults send_deferred(Session& session, PlainStatements& plain,
-                             std::span<const DeferredStatement* const> statements) {
+struct Preamble {
+  std::vector<Command> commands;
+  std::vector<std::size_t> origins;  ///< the statement that needs each command
+};
+
+Preamble preamble_of(const Session& session, std::span<const DeferredStatement* const> statements) {
   // Batches take turns on a table whose rows they change, because they lock those rows in no common order.
   const auto only_inserts = [&](std::size_t i) { return statements[i]->write.kind == SqlWrite::Kind::inserts; };
   std::map<std::string, std::size_t> tables;  // with the statement that needs the strongest lock
@@ -30,14 +34,35 @@ DeferredFaults send_deferred(Session& session, PlainStatements& plain,
     commands.push_back({.statement = &take_turn, .parameters = {table}});
     origins.push_back(index);
   }
+  return {std::move(commands), std::move(origins)};
+}
+
+Command command_of(const DeferredStatement& statement) {
+  return {.text = statement.text, .parameters = {statement.parameters.begin(), statement.parameters.end()}};
+}
+
+}  // namespace
+
+bool assume_sent(Session& session, std::span<const DeferredStatement* const> statements) {
+  if (statements.size() > first_part || std::ranges::any_of(statements, &DeferredStatement::may_return_rows))
+    return false;
+  auto commands = preamble_of(session, statements).commands;
+  for (const auto* statement : statements) commands.push_back(command_of(*statement));
+  commands.push_back({.text = session.setup().after_deferred, .recurs = true});
+  session.assume(std::move(commands));
+  return true;
+}
+
+DeferredFaults send_deferred(Session& session, PlainStatements& plain,
+                             std::span<const DeferredStatement* const> statements) {
+  auto [commands, origins] = preamble_of(session, statements);
   DeferredFaults faults;
   // The statements go in growing parts, so that slow ones are noticed before they have held up the batch for long.
   for (std::size_t begin = 0, end = 0; begin < statements.size() && !faults.failed; begin = end, origins.clear()) {
-    end = std::min(statements.size(), begin == 0 ? 4 : begin + 8 * begin);
+    end = std::min(statements.size(), begin == 0 ? first_part : begin + 8 * begin);
     const auto first = commands.size();
     for (auto i = begin; i < end; ++i) {
-      const auto& parameters = statements[i]->parameters;
-      commands.push_back({.text = statements[i]->text, .parameters = {parameters.begin(), parameters.end()}});
+      commands.push_back(command_of(*statements[i]));
       origins.push_back(i);
     }
     if (end == statements.size()) commands.push_back({.text = session.setup().after_deferred, .recurs = true});

@@ -13,5 +13,7 @@ inline constexpr Statement take_turn{"wait for the other steps that read and the
 /// See Transaction::send_deferred().
 [[nodiscard]] DeferredFaults send_deferred(Session& session, PlainStatements& plain,
                                            std::span<const DeferredStatement* const> statements);
+/// See Pipeline::assume_sent().
+[[nodiscard]] bool assume_sent(Session& session, std::span<const DeferredStatement* const> statements);
 
 }  // namespace quadrille::postgres

@@ -86,7 +86,8 @@ void join_writes(std::vector<LaterCommand>& commands) {
   for (auto first = commands.begin(); first != commands.end(); ++first) {
     std::set<const Statement*> seen;
     const auto end = std::find_if_not(first, commands.end(), [&](const LaterCommand& one) {
-      return one.command.statement->effect == Statement::Effect::joins && seen.insert(one.command.statement).second;
+      const auto* statement = one.command.statement;
+      return statement != nullptr && statement->effect == Statement::Effect::joins && seen.insert(statement).second;
     });
     if (end - first < 2) continue;
     const auto& for_one_row = form_of({first, end}, true);

@@ -18,6 +18,17 @@ constexpr Statement read_attempts{
     "WHERE l.name = 'instance/' || a.owner AND l.expires_at > clock_timestamp()) "
     "FROM quadrille.attempts a WHERE a.key = ANY ($1::text[])"};
 
+// The same two for a pipeline. Their casts fail unless the assumption holds.
+constexpr Statement lock_free_keys{"lock keys that should be free", R"(
+  SELECT (CASE count(*) WHEN 0 THEN '0' ELSE 'a key is in use, so Quadrille repeats this batch' END)::integer
+  FROM unnest($1::text[]) AS key WHERE NOT pg_try_advisory_xact_lock(hashtextextended(key, 0)))"};
+
+constexpr Statement expect_attempts{"check the expected attempts", R"(
+  SELECT (CASE WHEN count(*) = cardinality($2::text[]) AND count(*) = count(*) FILTER
+      (WHERE starts > 0 AND owner = $4::text AND job = ($3::text[])[array_position($2::text[], key)])
+    THEN '0' ELSE 'a key is in use, so Quadrille repeats this batch' END)::integer
+  FROM quadrille.attempts WHERE key = ANY ($1::text[]))"};
+
 constexpr Statement count_interrupted{
     "count interrupted jobs", "SELECT count(DISTINCT job) FROM quadrille.attempts WHERE owner = $1 AND starts > 0"};
 
@@ -80,6 +91,21 @@ KeyLocks::State PostgresKeyLocks::lock(std::span<const std::string> keys) {
     if (jobs == 1) attempt.blame = Blame::own;
   }
   return state;
+}
+
+void PostgresKeyLocks::assume_locked(std::span<const std::string> keys,
+                                     const std::map<std::string, Attempt>& attempts) {
+  std::vector<std::string> reserved;
+  std::vector<std::string> jobs;
+  for (const auto& [key, attempt] : attempts) {
+    reserved.push_back(key);
+    jobs.push_back(attempt.job);
+  }
+  const BinaryArray array(keys);
+  const auto owner = attempts.empty() ? std::string() : attempts.begin()->second.owner;
+  session_.assume(
+      {{.statement = &lock_free_keys, .parameters = {array}},
+       {.statement = &expect_attempts, .parameters = {array, BinaryArray(reserved), BinaryArray(jobs), owner}}});
 }
 
 void PostgresKeyLocks::begin(std::span<const Attempt> attempts) {

@@ -4,6 +4,7 @@
 #include "core/redact.hpp"
 #include "core/sql_shape.hpp"
 #include "core/time_text.hpp"
+#include "ports/pipeline.hpp"
 #include "postgres/applied_versions.hpp"
 #include "postgres/batch_start.hpp"
 #include "postgres/bell.hpp"
@@ -54,7 +55,7 @@ auto as_fault_of_step(const Work& work, std::string_view statement = {}) {
   }
 }
 
-class PostgresTransaction final : public Transaction {
+class PostgresTransaction final : public Transaction, public Pipeline {
  public:
   PostgresTransaction(Pool& pool, Survey& survey, PlainStatements& plain, bool records_steps)
       : survey_(&survey),
@@ -117,6 +118,13 @@ class PostgresTransaction final : public Transaction {
   }
   [[nodiscard]] DeferredFaults send_deferred(std::span<const DeferredStatement* const> statements) override {
     return postgres::send_deferred(session_, *plain_, statements);
+  }
+  void assume_locked(std::span<const std::string> keys,
+                     const std::map<std::string, KeyLocks::Attempt>& attempts) override {
+    key_locks_.assume_locked(keys, attempts);
+  }
+  [[nodiscard]] bool assume_sent(std::span<const DeferredStatement* const> statements) override {
+    return postgres::assume_sent(session_, statements);
   }
   void limit_lock_waits(std::chrono::milliseconds longest) override { session_.limit_lock_waits(longest); }
   void check() override {

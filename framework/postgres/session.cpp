@@ -85,6 +85,13 @@ void Session::later(const Statement& statement, ParameterList parameters, Answer
   waiting_.push_back({{.statement = &statement, .parameters = std::move(parameters)}, std::move(answered)});
 }
 
+void Session::assume(std::vector<Command> commands) {
+  for (auto& command : commands) {
+    command.is_assumed = true;
+    waiting_.push_back({std::move(command), {}});
+  }
+}
+
 void Session::end_step(StepEnd how, const Statement* first) {
   is_in_step_ &= how != StepEnd::contained;
   if (!connection_ || how == StepEnd::contained) return;  // a caller's session is its own

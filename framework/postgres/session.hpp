@@ -40,6 +40,8 @@ class Session {
   /// One whose answer nobody waits for: carried out with whatever comes next, the commit at the latest, which then
   /// throws what it would have thrown.
   void later(const Statement& statement, ParameterList parameters, Answered answered = {});
+  /// The same for the commands of a Pipeline.
+  void assume(std::vector<Command> commands);
   /// For the statements that are run from now on, but not for those of later(). See Transaction::limit_lock_waits().
   void limit_lock_waits(std::chrono::milliseconds longest) { lock_timeout_ = longest; }
   enum class StepEnd : std::uint8_t {
@@ -51,6 +53,7 @@ class Session {
   /// `first` goes before all that, if it is not null.
   void end_step(StepEnd how, const Statement* first);
   [[nodiscard]] bool is_unused() const { return !begun_ && waiting_.empty(); }
+  [[nodiscard]] bool has_unsent() const { return !waiting_.empty(); }
   /// Undoes all statements so far, and keeps the connection.
   void start_over();
   /// The step's statements have left nothing behind, so the rollback needs no clean-up and nobody waits for it.

@@ -178,11 +178,18 @@ bool Engine::transact(std::span<const JobPtr> jobs, std::shared_ptr<StepSession:
     return with_workers;
   };
   StepTransaction::Result result;
-  do {
+  const auto began = context_.clock.steady();
+  bool may_assume = began >= assumes_from_.load();
+  for (bool repeats = true; repeats; may_assume = false) {
+    repeats = false;
     StepTransaction transaction(environment_, rest, own.get());
     result = {};
     try {
-      result = transaction.run(*(own ? std::move(own->transaction) : context_.store.begin()), workers);
+      result = transaction.run(*(own ? std::move(own->transaction) : context_.store.begin()), workers, may_assume);
+      repeats = !own && !result.outdated.empty();
+    } catch (const WrongAssumption&) {
+      assumes_from_ = began + tuning_.no_assumptions_for;
+      repeats = true;
     } catch (const VersionConflict&) {
       metrics.add(telemetry::Counter::version_conflicts);
       for (const auto& job : rest)
@@ -190,7 +197,9 @@ bool Engine::transact(std::span<const JobPtr> jobs, std::shared_ptr<StepSession:
     } catch (const std::exception&) {
       if (!own || !own->is_optimistic) note_error(rest, transaction.reached_commit());
     }
-  } while (!own && !result.outdated.empty());
+  }
+  if (const auto now = context_.clock.steady(); now - began >= tuning_.slow_batch)
+    assumes_from_ = std::max(assumes_from_.load(), now + 10 * (now - began));
   if (const auto& job = jobs.front();
       std::exchange(own, nullptr) && !result.committed && job->state.decision && !job->state.failure)
     job->run_again(Rerun::commit_failed);

@@ -154,6 +154,7 @@ class Engine {
   std::size_t abandoned_ = 0;   ///< of these
   std::list<Instant> batches_;  ///< when each began, oldest first
   BatchPace pace_;
+  std::atomic<Instant> assumes_from_{};  ///< see Pipeline
   bool is_batch_posted_ = false;
   bool leaves_attempts_ = false;                                    ///< of jobs that the stop has given up
   std::set<std::pair<std::string, std::string>> reported_reasons_;  ///< of own transactions, by step

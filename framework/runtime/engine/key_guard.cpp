@@ -36,23 +36,25 @@ bool Orphans::grace_is_over(const KeyLocks::Attempt& attempt, Instant now) {
 }
 
 KeyGuard::KeyGuard(KeyLocks& locks, Orphans& orphans, std::span<const JobPtr> jobs, std::string owner,
-                   std::uint32_t max_crashes, bool trusts_attempts)
+                   std::uint32_t max_crashes, bool trusts_attempts, Pipeline* pipeline)
     : locks_(locks),
       orphans_(orphans),
       owner_(std::move(owner)),
       max_crashes_(max_crashes),
       trusts_attempts_(trusts_attempts) {
-  if (trusts_attempts) {
-    for (const auto& job : jobs)
-      for (const auto& name : lock_names(*job))
-        found_.attempts[name] = {
-            .key = name, .job = job->about.id, .owner = owner_, .starts = 1, .owner_is_alive = true};
-    return;
+  for (const auto& job : jobs) {
+    if (!trusts_attempts && (pipeline == nullptr || !job->state.has_attempt)) continue;
+    for (const auto& name : lock_names(*job))
+      found_.attempts[name] = {.key = name, .job = job->about.id, .owner = owner_, .starts = 1, .owner_is_alive = true};
   }
+  if (trusts_attempts) return;
   std::vector<std::string> keys;
   for (const auto& job : jobs)
     for (auto& name : attempt_names(*job)) keys.push_back(std::move(name));
-  found_ = locks.lock(keys);
+  if (pipeline != nullptr)
+    pipeline->assume_locked(keys, found_.attempts);
+  else
+    found_ = locks.lock(keys);
 }
 
 bool KeyGuard::admit(Job& job, const Clock& clock) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "ports/pipeline.hpp"
 #include "runtime/engine/job.hpp"
 
 #include <mutex>
@@ -29,9 +30,10 @@ inline constexpr const char* keeps_call_records = "+c";
 class KeyGuard {
  public:
   /// Locks the keys of the jobs. `max_crashes` limits CrashCount::own. With `trusts_attempts` it reads nothing, and the
-  /// commit fails unless the jobs still have their attempts.
+  /// commit fails unless the jobs still have their attempts. With a `pipeline`, it assumes that the keys have only
+  /// those.
   KeyGuard(KeyLocks& locks, Orphans& orphans, std::span<const JobPtr> jobs, std::string owner,
-           std::uint32_t max_crashes, bool trusts_attempts = false);
+           std::uint32_t max_crashes, bool trusts_attempts = false, Pipeline* pipeline = nullptr);
 
   /// If false, the job's state tells the scheduler what happens next.
   [[nodiscard]] bool admit(Job& job, const Clock& clock);

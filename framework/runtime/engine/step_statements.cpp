@@ -41,6 +41,7 @@ std::vector<SqlRow> StepSession::sql(std::string_view statement, std::span<const
       one.rows = {SqlRow{"1"}};
     auto deferred =
         checks.empty() || !has_slow_query_ ? reads_.deferred(checks, one) : std::vector<DeferredStatement>();
+    if (!deferred.empty()) deferred.back().may_return_rows = effects.shape.returns_rows;
     std::ranges::move(deferred, std::back_inserter(result_.deferred.changes));
     has_deferred_sql_ |= !deferred.empty();
     if (!deferred.empty()) return one.rows;

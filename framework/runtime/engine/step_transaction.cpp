@@ -17,6 +17,11 @@ bool has_lost_basis(const Job& job, const std::set<DecisionMark>& uncommitted) {
   return job.state.basis && !*job.state.basis && !uncommitted.contains(job.state.basis);
 }
 
+bool has_met_trouble(const JobPtr& job) {
+  const auto& state = job->state;
+  return job->about.isolate || state.delays > 0 || state.contentions > 0 || state.was_interrupted;
+}
+
 /// True if nothing will run the call's step again: an earlier release has committed it, or its timer was cancelled.
 bool has_lost_its_job(const Part& part, Transaction& transaction, const CallRecord& call) {
   constexpr std::size_t max_timers = 10'000;
@@ -47,10 +52,12 @@ void end_lost_calls(const Part& part, const Job& job, std::span<const JobPtr> ba
 
 }  // namespace
 
-StepTransaction::Result StepTransaction::run(Transaction& transaction, const Workers& workers) {
+StepTransaction::Result StepTransaction::run(Transaction& transaction, const Workers& workers, bool may_assume) {
+  if (may_assume && own_ == nullptr && std::ranges::none_of(jobs_, has_met_trouble))
+    pipeline_ = dynamic_cast<Pipeline*>(&transaction);
   if (own_ != nullptr && own_->has_open_step) transaction.end_step_sql_last(own_->is_contained);
   KeyGuard guard(transaction.key_locks(), environment_.orphans, jobs_, environment_.leases.owner(),
-                 environment_.max_crashes, is_optimistic_);
+                 environment_.max_crashes, is_optimistic_, pipeline_);
   select(guard);
   if (jobs_.empty()) return {};
   const auto now = environment_.clock.now();
@@ -266,6 +273,7 @@ bool StepTransaction::adopt(const JobPtr& job, const Decision& decision, JobRows
 void StepTransaction::send_statements(Transaction& transaction) {
   if (statements_.empty()) return;
   reached_commit_ = true;
+  if (pipeline_ != nullptr && pipeline_->assume_sent(statements_)) return;
   auto [faults, failed, is_about_data] = transaction.send_deferred(statements_);
   // A lock, a time limit or a missing privilege would stop the same statement of the other jobs too.
   for (std::size_t i = 0; failed && i < statements_.size(); ++i)

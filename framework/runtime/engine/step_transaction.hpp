@@ -23,7 +23,8 @@ class StepTransaction {
   using Workers = std::function<std::set<JobPtr>(std::vector<std::vector<JobPtr>> chains)>;
   /// Moves the jobs that have succeeded to the stage `running` or `done`. Throws what the store throws.
   /// Jobs that need no attempt can be loaded and recorded by the same transaction.
-  [[nodiscard]] Result run(Transaction& transaction, const Workers& workers);
+  /// With `may_assume`, it uses the transaction as a Pipeline if it can.
+  [[nodiscard]] Result run(Transaction& transaction, const Workers& workers, bool may_assume);
   /// False if run() threw before it sent what the jobs have decided, so that none of them can be the cause.
   [[nodiscard]] bool reached_commit() const { return reached_commit_; }
 
@@ -51,6 +52,7 @@ class StepTransaction {
   std::vector<JobPtr>& jobs_;
   const StepSession::OwnTransaction* const own_;
   const bool is_optimistic_ = own_ != nullptr && own_->is_optimistic && !jobs_.front()->has_copy;
+  Pipeline* pipeline_ = nullptr;
   std::map<StreamName, std::uint64_t> versions_;  ///< of the decisions' aggregates, with the events so far
   std::multimap<std::string, StreamRest> to_load_;
   std::map<StreamName, History> histories_;

@@ -24,6 +24,8 @@ struct Tuning {
   Milliseconds backlog_after{1000};         ///< a delivery that has not started by then is stored and acknowledged,
   Milliseconds backlog_for_timers{200};     ///< and while a timer waits, any that has not ended by then
   Milliseconds notice_patience{500};        ///< a notice that has not ended by then is stored and acknowledged
+  Milliseconds no_assumptions_for{30'000};  ///< after a wrong one, because it costs a transaction; see Pipeline
+  Milliseconds slow_batch{190};             ///< the next batches assume nothing, so that they find a slow statement
 
   // Workers
   std::uint32_t trial_runs = 3;      ///< quick runs under an attempt, because a step may turn out to call

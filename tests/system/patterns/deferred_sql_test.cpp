@@ -1,5 +1,6 @@
 // Steps whose SQL and counted resources are deferred to a shared transaction.
 #include "kiosk/kiosk.quadrille.hpp"
+#include "ports/pipeline.hpp"
 #include "ports/step_sql.hpp"
 #include "postgres/postgres_store.hpp"
 #include "system/patterns/scripted_sales.hpp"
@@ -89,6 +90,21 @@ TEST_F(DeferredSql, SlowWritesLeaveTheSharedTransaction) {
   EXPECT_TRUE(store->inspect(write.text, true).is_plain);
   EXPECT_TRUE(store->begin()->send_deferred(std::vector(20, &write)).failed);
   EXPECT_FALSE(store->inspect(write.text, true).is_plain);
+}
+
+TEST_F(DeferredSql, WritesThatAreSentWithTheCommitStopItIfOneFails) {
+  const auto store = postgres::connect({.url = system_->service_url("kiosk")});
+  const DeferredStatement write{
+      .text = "INSERT INTO sales VALUES (1)", .parameters = {}, .write = {"sales"}, .may_return_rows = false};
+  const auto commit = [&](std::size_t writes) {
+    const auto transaction = store->begin();
+    EXPECT_TRUE(dynamic_cast<Pipeline&>(*transaction).assume_sent(std::vector(writes, &write)));
+    transaction->commit();
+  };
+  EXPECT_THROW(commit(2), WrongAssumption);
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales"), 0);
+  commit(1);
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales"), 1);
 }
 
 TEST_F(DeferredSql, ScarceStockIsSoldExactlyAndAStepSeesItsOwnWrites) {

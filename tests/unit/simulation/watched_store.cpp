@@ -1,5 +1,7 @@
 #include "unit/simulation/watched_store.hpp"
 
+#include "ports/pipeline.hpp"
+
 #include <algorithm>
 #include <iterator>
 
@@ -189,7 +191,7 @@ class WatchedKeyLocks final : public KeyLocks {
 
 }  // namespace
 
-class WatchedTransaction final : public Transaction {
+class WatchedTransaction final : public Transaction, public Pipeline {
  public:
   WatchedTransaction(WatchedStore& store, std::unique_ptr<Transaction> inner)
       : store_(store), outer_work_(std::exchange(store.ledger_.work, {})), inner_(std::move(inner)) {}
@@ -229,14 +231,32 @@ class WatchedTransaction final : public Transaction {
       if (sql(statements[i]->text, statements[i]->parameters) != statements[i]->rows) faults.changed.push_back(i);
     return faults;
   }
+  void assume_locked(std::span<const std::string> keys,
+                     const std::map<std::string, KeyLocks::Attempt>& attempts) override {
+    const auto summary = [](const auto& entry) {
+      return std::tuple(entry.first, entry.second.job, entry.second.owner, entry.second.starts > 0);
+    };
+    const auto found = key_locks_.lock(keys);
+    is_wrong_ = !found.busy.empty() || !std::ranges::equal(found.attempts, attempts, {}, summary, summary);
+  }
+  bool assume_sent(std::span<const DeferredStatement* const> statements) override {
+    is_wrong_ = !send_deferred(statements).changed.empty();
+    return true;
+  }
+  BatchStart start_batch(const BatchStart::Question& question) override {
+    if (is_wrong_) throw WrongAssumption();
+    return Transaction::start_batch(question);
+  }
   void savepoint() override { inner_->savepoint(); }
   void roll_back_to_savepoint() override { inner_->roll_back_to_savepoint(); }
   std::vector<Outbox::Entry> commit() override {
+    if (is_wrong_) throw WrongAssumption();
     store_.ledger_.check(*inner_, store_.owner_());
     return inner_->commit();
   }
 
  private:
+  bool is_wrong_ = false;
   WatchedStore& store_;
   Ledger::Work outer_work_;  ///< a step may read while the transaction that has loaded it is open
   std::unique_ptr<Transaction> inner_;
