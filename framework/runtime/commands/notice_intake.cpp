@@ -46,12 +46,22 @@ bool NoticeIntake::accept(std::span<const Notice> notices) {
   std::vector<WaitingMessage> rows;
   for (const auto& notice : notices) rows.push_back(notice_row(context_.part, notice, now, rows.size()));
   if (rows.empty()) return true;
+  const auto& settings = engine_.settings();
+  const auto patience = settings.drive == Drive::threads ? settings.tuning.notice_patience : Tuning::Milliseconds();
+  const auto arrived = context_.clock.steady();
+  // Under load, most notices overtake the commit of their step. Storing each of them would add to that load.
+  if (const auto& only = notices.front(); notices.size() == 1)
+    engine_.environment().notice_waits.await_commit(only.step->correlation, only.value, arrived, 2 * patience);
+  // Its own commit will take about as long as that one.
+  const auto waited = context_.clock.steady() - arrived;
+  const auto until = std::min(arrived + 2 * waited + patience, arrived + 4 * patience);
   const auto keys = aggregates_of(notices);
   for (std::size_t i = 0; i < rows.size(); ++i)
     rows[i].aggregate =
         index_key(keys[i].empty() && notices[i].step->correlation.empty() ? rows[i].stream.key : keys[i]);
   // Only the pending messages keep the order within a request, and give every delivery the same generated key.
-  return (rows.size() == 1 && !keys.front().empty() && run_now(rows.front(), keys.front())) || store(std::move(rows));
+  return (rows.size() == 1 && !keys.front().empty() && run_now(rows.front(), keys.front(), until)) ||
+         store(std::move(rows));
 }
 
 std::vector<std::string> NoticeIntake::aggregates_of(std::span<const Notice> notices) {
@@ -75,16 +85,13 @@ std::vector<std::string> NoticeIntake::aggregates_of(std::span<const Notice> not
   return keys;
 }
 
-bool NoticeIntake::run_now(const WaitingMessage& row, const std::string& key) {
-  const auto patience = engine_.settings().tuning.notice_patience;
+bool NoticeIntake::run_now(const WaitingMessage& row, const std::string& key, Instant until) {
   const auto job = std::make_shared<NoticeJob>(*this, NoticeTry{context_, retry_, health_, row}, key);
   if (engine_.may_take_long(*job)) return false;
   auto future = job->result();
   engine_.submit({job});
   engine_.drain(key);
-  if (future.wait_for(engine_.settings().drive == Drive::threads ? patience : 0 * patience) !=
-      std::future_status::ready)
-    return false;
+  if (future.wait_for(until - context_.clock.steady()) != std::future_status::ready) return false;
   const auto result = future.get();
   if (result == NoticeTry::Result::pending) {
     health_.note_added(1);
