@@ -127,6 +127,7 @@ quadrille_library(runtime
     config/declared_setting.cpp
     config/own_settings.cpp
     control/backfill.cpp
+    engine/commit_invariants.cpp
   DEPS quadrille::api quadrille::core quadrille::contract quadrille::history quadrille::telemetry quadrille::http Threads::Threads
   PRIVATE quadrille::version quadrille::manual CLI11::CLI11 nlohmann_json::nlohmann_json)
 target_compile_definitions(quadrille_runtime PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}" $<$<BOOL:${QUADRILLE_FAULT_POINTS}>:QUADRILLE_FAULT_POINTS>)

@@ -53,6 +53,7 @@ JobRows StepTransaction::read(Transaction& transaction, UnitOfWork& unit, TimePo
   if (!start.leases_held) throw Error(Disposition::retry, "the lease of a partition has moved to another instance");
   if (!claiming.empty())
     fault_point(FaultPoint::claimed, [&](const auto& key) { return std::ranges::count(claiming, key) > 0; });
+  if (start.leases_held) invariants_.note_held(leases);
   histories_ = std::move(start.histories);
   JobRows rows{transaction,
                {part.name(), part.fingerprint()},

@@ -238,6 +238,14 @@ bool StepTransaction::adopt(const JobPtr& job, const Decision& decision, JobRows
     job->run_again(Rerun::outdated);
     return false;
   }
+  if (const char* rule = invariants_.add(*job, decision)) {
+    job->fail(
+        {Failure::Kind::transient,
+         std::string("rolled back, because Quadrille has violated its invariant that ") + rule + "; report this fault",
+         ReasonClass::technical, job->step_name()},
+        environment_.clock.steady(), environment_.tuning);
+    return false;
+  }
   const bool blames = state.failed_commits >= environment_.tuning.commits_before_blame;
   reached_commit_ |= blames;
   if (blames && job != jobs_.front()) unit.flush();  // a fault in the writes of earlier jobs is not this job's

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/engine/commit_invariants.hpp"
 #include "runtime/engine/step_run.hpp"
 
 namespace quadrille::runtime {
@@ -65,6 +66,7 @@ class StepTransaction {
   std::vector<SagaRecords::Correlation> correlations_;
   bool all_bound_ = false;                          ///< of these
   std::map<StreamName, std::string> opened_waits_;  ///< see NoticeWaits::add_opened()
+  CommitInvariants invariants_;
   bool reached_commit_ = false;
   Result result_;
 };

@@ -3,6 +3,7 @@
 #include "memory/memory_store.hpp"
 #include "runtime/common/batch_pace.hpp"
 #include "runtime/config/step_limit_text.hpp"
+#include "runtime/engine/commit_invariants.hpp"
 #include "runtime/engine/key_guard.hpp"
 #include "runtime/engine/step_run.hpp"
 #include "testing/virtual_clock.hpp"
@@ -36,6 +37,39 @@ JobPtr job_of(int id, const std::string& key, const std::string& step, std::set<
                                                              .steps = {step},
                                                              .aggregates = std::move(aggregates),
                                                              .may_wait = step.empty()});
+}
+
+TEST(CommitInvariants, RejectWhatOnlyAFaultyEngineWouldCommit) {
+  const auto decided = [](const std::string& lease = {}) {
+    auto job = std::make_shared<PlainJob>(job_of(0, "", "")->source, Job::Description{.id = "1", .lease = lease});
+    job->state.mark = std::make_shared<std::atomic<bool>>(false);
+    return job;
+  };
+  const auto append = [](std::uint64_t seen, std::uint64_t version) {
+    Decision decision;
+    decision.based_on = {{{"order", "1"}, seen}};
+    decision.events.emplace_back().stream = {"order", "1"};
+    decision.events.back().version = version;
+    return decision;
+  };
+  CommitInvariants invariants;
+  const auto rejects = [&](const JobPtr& job, const Decision& decision = {}) {
+    return CommitInvariants(invariants).add(*job, decision) != nullptr;
+  };
+  invariants.note_held(std::vector<Lease>{{"held", 1}});
+  const auto first = decided("held");
+  EXPECT_EQ(invariants.add(*first, append(4, 5)), nullptr);
+  EXPECT_TRUE(rejects(first));
+  EXPECT_FALSE(rejects(decided(), append(5, 6)));
+  EXPECT_TRUE(rejects(decided(), append(5, 7)));
+  EXPECT_TRUE(rejects(decided(), append(4, 6)));
+  const auto next = decided("lost");
+  next->state.basis = first->state.mark;
+  EXPECT_TRUE(rejects(next));
+  next->state.has_attempt = true;
+  EXPECT_FALSE(rejects(next));
+  next->state.basis = decided()->state.mark;
+  EXPECT_TRUE(rejects(next));
 }
 
 /// Plays the engine: transactions commit or roll back, chains stop early, and results are discarded.
