@@ -127,20 +127,24 @@ class Planner {
           !type.subject.empty() && event.stream.category != type.import_context(part_.name()))
         return;  // another participant's copy of an external event
       auto recorded = recorded_by(*step, event.id);
-      if (recorded.empty() && is_skipped_command(today)) continue;
+      if (recorded.empty() && was_skipped_in_queue(*step, today)) continue;
       const bool by_person = part_.orchestrates() && step->declared->name == contract::continue_step;
       if (!by_person || !recorded.empty()) add(plan, heard_run(*step, today), std::move(recorded));
     }
   }
 
-  /// An orchestrator's command that is resent or superseded starts no step, so it leaves no record.
-  [[nodiscard]] bool is_skipped_command(const Event& event) const {
+  /// A resent command, or a trigger with its compensation behind it, starts no step, so it leaves no record.
+  [[nodiscard]] bool was_skipped_in_queue(const runtime::PlannedStep& step, const Event& event) const {
     const auto& header = case_.header();
     const auto is_own = [&](const auto& record) { return record.participant() == part_.name(); };
     const auto is_its_run = [&](const auto& record) { return is_own(record) && record.cause_id() == event.id; };
-    return !part_.event_type(event.type).command_to.empty() && header.ended() && !header.has_variation() &&
-           !carried_.contains(event.id) && std::ranges::any_of(header.step_record(), is_own) &&
-           std::ranges::none_of(header.step_record(), is_its_run);
+    const auto* undo = part_.declared().find_step(step.declared->compensated_by);
+    const auto undoes = [&](const auto& record) { return is_own(record) && record.step() == undo->name; };
+    const bool may_be_skipped =
+        !part_.event_type(event.type).command_to.empty() ||
+        (undo != nullptr && undo->null_safe && std::ranges::any_of(header.step_record(), undoes));
+    return may_be_skipped && header.ended() && !header.has_variation() && !carried_.contains(event.id) &&
+           std::ranges::any_of(header.step_record(), is_own) && std::ranges::none_of(header.step_record(), is_its_run);
   }
 
   PlannedRun heard_run(const runtime::PlannedStep& step, const Event& event) {

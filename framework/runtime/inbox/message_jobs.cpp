@@ -97,12 +97,12 @@ void MessageJob::request_command(RowRequest& rows) const {
 }
 
 void MessageJob::check_command(const JobRows& rows) {
-  skips_command_ = !about.command_key.empty() &&
-                   (rows.responses.contains(command_name()) || rows.executed_commands.contains(command_name()));
+  is_skipped_ = !about.command_key.empty() &&
+                (rows.responses.contains(command_name()) || rows.executed_commands.contains(command_name()));
 }
 
 void MessageJob::record_command(JobRows& rows) const {
-  if (about.command_key.empty() || skips_command_ || !state.decision || state.decision->events.empty()) return;
+  if (about.command_key.empty() || is_skipped_ || !state.decision || state.decision->events.empty()) return;
   const auto& part = engine_.context().part;
   const auto is_pivot = [&](const std::string& step) { return part.step(step).declared->kind == v1::PIVOT; };
   // A pivot whose participant goes on from its failure has not replied yet, and a resend would fork that loop.
@@ -196,7 +196,7 @@ bool DeliveryJob::admit(JobRows& rows) {
 }
 
 void DeliveryJob::decide(UnitOfWork& unit) const {
-  if (!skips_command_) engine_.handler().handle(event(), unit, delivery_.attempt);
+  if (!is_skipped_) engine_.handler().handle(event(), unit, delivery_.attempt);
 }
 
 WaitingMessage DeliveryJob::as_pending(TimePoint now) {

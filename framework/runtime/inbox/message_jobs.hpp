@@ -60,7 +60,7 @@ class MessageJob : public Job {
   const Content content_;
   std::string sole_key_;  ///< of its aggregate; empty unless it has exactly one
   Gate::Subject subject_{about.log.saga, {}};
-  std::atomic<bool> skips_command_ = false;  ///< it has succeeded before, or is superseded
+  std::atomic<bool> is_skipped_ = false;  ///< it has succeeded before, or is superseded
 };
 
 /// A message from the broker. It is claimed in the inbox, then handled or stored as pending.

@@ -67,11 +67,14 @@ bool PendingJob::admit(JobRows& rows) {
   }
   finding_ =
       !state.failure && content_.event && engine_.handler().leaves(event()) ? Finding::for_newer_version : Finding::due;
-  const bool has_waited =
-      message_.attempts > 0 || message_.stuck || engine_.settings().step_limits.contains(step_name());
-  if (finding_ == Finding::due && needs_run() && has_waited && !about.command_key.empty() &&
-      !superseding_command(engine_.context().part, rows.transaction, message_, rows.now).empty())
-    skips_command_ = true;
+  if (finding_ == Finding::due && needs_run()) {
+    const auto& part = engine_.context().part;
+    const bool has_limit = engine_.settings().step_limits.contains(step_name());
+    if (about.command_key.empty())
+      is_skipped_ = has_limit && content_.event && is_cancelled_in_queue(part, rows.transaction, message_, event());
+    else if (!is_skipped_ && (has_limit || message_.attempts > 0 || message_.stuck))
+      is_skipped_ = !superseding_command(part, rows.transaction, message_, rows.now).empty();
+  }
   return finding_ == Finding::due;
 }
 
@@ -83,7 +86,7 @@ void PendingJob::decide(UnitOfWork& unit) const {
   const auto& part = engine_.context().part;
   if (!is_ordered(message_) && !part.knows(event().type))
     static_cast<void>(part.parse(event().type, event().payload));  // throws the reason
-  if (!skips_command_) engine_.handler().handle(event(), unit, message_.attempts + 1);
+  if (!is_skipped_) engine_.handler().handle(event(), unit, message_.attempts + 1);
 }
 
 void PendingJob::join_items_or_wait(JobRows& rows) const {

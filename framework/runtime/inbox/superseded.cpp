@@ -55,6 +55,29 @@ std::string superseding_command(const Part& part, Transaction& transaction, cons
   return newest.empty() || has_standing_call(transaction, command.saga_id, message) ? "" : newest;
 }
 
+bool is_cancelled_in_queue(const Part& part, Transaction& transaction, const WaitingMessage& message,
+                           const Event& event) {
+  constexpr std::size_t max_messages = 1000;
+  const auto& steps = part.started_by(event.type);
+  if (steps.size() != 1 || !part.steps_obey_rules() || event.saga_id.empty()) return false;
+  const auto* undo = part.declared().find_step(steps.front()->declared->compensated_by);
+  const auto shares_stream = [&](const std::string& type) {
+    return part.event_type(type).context == part.event_type(event.type).context;
+  };
+  if (undo == nullptr || !undo->null_safe || undo->start == contract::Start::all_of ||
+      !part.rules().distant_steps(*undo).empty() || std::ranges::none_of(undo->triggers, shares_stream))
+    return false;
+  const auto cancels = [&](const WaitingMessage& row) {
+    const auto later = event_of(row);
+    return later.saga_id == event.saga_id && std::ranges::count(undo->triggers, later.type) > 0 &&
+           Scope::of(event.traceparent).is_within(Scope::of(later.traceparent));
+  };
+  return std::ranges::any_of(
+             transaction.pending().following(part.name(), {{message.stream, message.version}}, max_messages),
+             cancels) &&
+         !has_standing_call(transaction, event.saga_id, message);
+}
+
 void SupersededMessages::release(bool some_are_stuck, bool some_wait_behind) {
   constexpr std::size_t page = 100;
   const auto& context = engine_.context();

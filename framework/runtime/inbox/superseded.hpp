@@ -11,8 +11,13 @@ namespace quadrille::runtime {
 [[nodiscard]] std::string superseding_command(const Part& part, Transaction& transaction, const WaitingMessage& message,
                                               TimePoint now);
 
-/// Finds such commands, and stuck messages whose steps a rule has come to forbid, as after their saga's timeout. An
-/// operator has nothing to repair there, so each is made due once more. Its steps are then skipped.
+/// The event has waited for a step limit, and the trigger of the step's null_safe compensation is behind it in its
+/// stream. From another stream, that trigger would have overtaken it, and the step would be skipped.
+[[nodiscard]] bool is_cancelled_in_queue(const Part& part, Transaction& transaction, const WaitingMessage& message,
+                                         const Event& event);
+
+/// Finds superseded commands, and stuck messages whose steps a rule has come to forbid, as after their saga's timeout.
+/// An operator has nothing to repair there, so each is made due once more. Its steps are then skipped.
 class SupersededMessages {
  public:
   explicit SupersededMessages(Engine& engine) : engine_(engine) {}
