@@ -85,9 +85,19 @@ void PlainStatements::suspend(const std::string& table, std::chrono::nanoseconds
 }
 
 void PlainStatements::refresh() {
-  constexpr std::chrono::seconds lifetime{5};
+  constexpr std::chrono::milliseconds lead{500};
   const std::scoped_lock alone(refreshing_);
-  if (std::chrono::steady_clock::now() < next_reading_) return;
+  const auto left = [this] { return expires_at_.load() - std::chrono::steady_clock::now(); };
+  if (reading_.valid() && (left() > lead || left().count() <= 0)) reading_.get();
+  if (reading_.valid()) return;
+  if (left().count() <= 0)
+    read_catalog();
+  else if (left() <= lead)
+    reading_ = std::async([this] { read_catalog(); });
+}
+
+void PlainStatements::read_catalog() {
+  constexpr std::chrono::seconds lifetime{5};
   std::optional<Names> found;
   std::shared_ptr<const TableUses> uses;
   try {
@@ -102,7 +112,7 @@ void PlainStatements::refresh() {
   } catch (const Error&) {
     found.reset();  // a step's own transaction is right for every statement
   }
-  next_reading_ = std::chrono::steady_clock::now() + lifetime;
+  expires_at_ = std::chrono::steady_clock::now() + lifetime;
   const std::scoped_lock lock(mutex_);
   names_ = std::move(found);
   if (uses) uses_ = std::move(uses);

@@ -3,6 +3,7 @@
 #include "postgres/pool.hpp"
 #include "postgres/table_uses.hpp"
 
+#include <future>
 #include <unordered_map>
 
 namespace quadrille::postgres {
@@ -24,15 +25,18 @@ class PlainStatements {
     queries,  ///< even queries have
   };
   using Names = std::unordered_map<std::string, Reason>;
+  /// Under steady use, another thread reads the catalog shortly before it expires, so that no step waits for that.
   void refresh();
+  void read_catalog();
 
   Pool& pool_;
   std::mutex refreshing_;
-  std::chrono::steady_clock::time_point next_reading_;
+  std::atomic<std::chrono::steady_clock::time_point> expires_at_{};
   std::mutex mutex_;
   std::optional<Names> names_;
   std::shared_ptr<const TableUses> uses_ = std::make_shared<TableUses>();
   std::map<std::string, std::chrono::steady_clock::time_point> suspended_;
+  std::future<void> reading_;  ///< last, because its destructor waits for that thread
 };
 
 }  // namespace quadrille::postgres

@@ -196,6 +196,14 @@ TEST_F(DeferredSql, CatalogDecidesWhichStatementsArePlain) {
 }
 
 /// PostgreSQL is the oracle: a query neither writes nor locks, and a write returns no rows.
+TEST_F(DeferredSql, MigrationIsNoticedUnderSteadyUse) {
+  const auto store = postgres::connect({.url = system_->service_url("kiosk")});
+  const auto is_plain = [&] { return store->inspect("SELECT next_ticket()", true).is_plain; };
+  EXPECT_TRUE(is_plain());
+  create("CREATE FUNCTION next_ticket() RETURNS int LANGUAGE sql VOLATILE AS 'SELECT 1'");
+  EXPECT_TRUE(eventually([&] { return !is_plain(); }));
+}
+
 TEST_F(DeferredSql, ShapeOfAStatementHoldsWhateverSeparatesItsWords) {
   constexpr std::array texts{"SELECT n FROM tally",
                              "SELECT n FROM tally FOR KEY SHARE",
