@@ -1,18 +1,13 @@
 // The part of StepCalls that concerns the calls of one wait, which several jobs share.
 #include "core/key.hpp"
 #include "core/uuid.hpp"
+#include "runtime/calls/proof_of_result.hpp"
 #include "runtime/calls/step_calls.hpp"
 
 #include <algorithm>
 #include <iterator>
 
 namespace quadrille::runtime {
-namespace {
-
-/// A late failure records no event, so this entry tells a retried withdrawal that the result has arrived.
-IdempotencyKeys::Name proof_of_result(const std::string& pending_id) { return {":result", pending_id}; }
-
-}  // namespace
 
 std::string withdrawal_timer_id(const std::string& pending_id) { return name_uuid(withdrawal_of(pending_id)); }
 
@@ -50,7 +45,7 @@ void StepCalls::withdraw(const Deadline& timer, const std::function<Withdrawn()>
   auto how = function();
   if (how == Withdrawn::refused && run_.cause.withdraws)
     run_.database.read([&](Transaction& transaction) {
-      if (!transaction.idempotency().find(std::vector{proof_of_result(run_.cause.id)}).empty()) how = Withdrawn::done;
+      if (has_proof_of_result(transaction, run_.cause.id)) how = Withdrawn::done;
     });
   unreversed_ = earlier_answers;
   OwedWithdrawal owed{.timer = timer, .calls = {}, .is_retried = how == Withdrawn::later};
@@ -73,6 +68,7 @@ void StepCalls::withdraw(const Deadline& timer, const std::function<Withdrawn()>
 void StepCalls::close_withdrawal() {
   run_.database.write(
       [cause = run_.cause, name = withdrawal_of(run_.step.finishes), now = run_.now](Transaction& transaction) {
+        if (has_proof_of_result(transaction, cause.id)) throw Contention("another notice has brought the result");
         auto calls = transaction.calls().of_saga(cause.saga_id, name, index_key(cause.key));
         std::erase_if(calls, [&](const CallRecord& call) { return call.cause_id != cause.id; });
         // The result says nothing about a further call, such as a mail whose answer was lost.
@@ -84,8 +80,7 @@ void StepCalls::close_withdrawal() {
           call.expires_at = now + call_retention;
         }
         if (!calls.empty()) transaction.calls().put(calls);
-        if (!transaction.deadlines().find(std::vector{withdrawal_timer_id(cause.id)}).empty())
-          transaction.idempotency().put({{proof_of_result(cause.id), {.status = 200}}}, call_retention_without_end);
+        transaction.idempotency().put({{proof_of_result(cause.id), {.status = 200}}}, call_retention_without_end);
       });
 }
 

@@ -1,34 +1,55 @@
 // The part of StepRunner that concerns steps whose result comes later.
 #include "contract/key_field.hpp"
 #include "contract/orchestration.hpp"
+#include "runtime/calls/proof_of_result.hpp"
 #include "runtime/steps/step_runner.hpp"
 
 #include <algorithm>
 #include <iterator>
 
 namespace quadrille::runtime {
+namespace {
+
+/// The waiting step or an earlier notice has returned a success or a failure for this wait.
+bool has_result(const StepCalls::Run& run, const StepAdmission& admission) {
+  const auto is_its_result = [&](const history::Fact& fact) {
+    return fact.step == &run.step && fact.cause_id == run.cause.id;
+  };
+  if (admission.ruling().immediate != nullptr || std::ranges::any_of(admission.facts(), is_its_result)) return true;
+  bool is_proven = false;
+  run.database.read([&](Transaction& transaction) { is_proven = has_proof_of_result(transaction, run.cause.id); });
+  return is_proven;
+}
+
+}  // namespace
 
 MessagePtr StepRunner::run_after_wait(const Message& notice, const std::function<MessagePtr()>& code) {
+  const bool is_first = !has_result(run_, admission_);
   const auto discard = [this] {
     run_.database.discard_changes();
     is_discarded_ = true;
-    return nullptr;
   };
   run_.database.begin_tentative();
+  MessagePtr success;
   if (admission_.verdict() == StepAdmission::Verdict::forbidden) {
     objection_ = compare(notice, code);
-    return discard();
-  }
-  try {
-    auto outcome = code();
-    if (has_nothing_new_) return outcome;
-    if (auto late = as_late(std::move(outcome))) return late;
-  } catch (const SqlError&) {
-    // A repeated failure may meet the rows of the first one. A success must not be lost in that way.
     discard();
-    if (!compare(notice, code).empty()) throw;
+  } else {
+    try {
+      auto outcome = code();
+      if (has_nothing_new_) return outcome;
+      success = as_late(std::move(outcome));
+      // Programs close the row of a cancelled payment with its first failure.
+      if (!success && !is_first) discard();
+    } catch (const SqlError&) {
+      // A repeated failure may meet the rows of the first one. A success must not be lost in that way.
+      discard();
+      if (!compare(notice, code).empty()) throw;
+      discard();
+    }
   }
-  return discard();
+  if (is_first && !has_nothing_new_) calls_.close_withdrawal();
+  return success;
 }
 
 std::string StepRunner::compare(const Message& notice, const std::function<MessagePtr()>& code) {

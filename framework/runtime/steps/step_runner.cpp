@@ -44,12 +44,7 @@ MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigge
   if (run_.cause.withdraws) {
     retry_withdrawal(code);
   } else if (follows_result_) {
-    auto outcome = run_after_wait(trigger, run_step);
-    const auto& ruling = admission_.ruling();
-    const bool has_result =
-        ruling.immediate != nullptr || (ruling.because != nullptr && ruling.because->step == &run_.step);
-    if (!has_nothing_new_ && !has_result) calls_.close_withdrawal();
-    if (outcome) return outcome;
+    if (auto outcome = run_after_wait(trigger, run_step)) return outcome;
   } else {
     auto outcome = run_step();
     if (!has_nothing_new_) withdraw_pending(code, outcome.get());

@@ -91,7 +91,10 @@ class Auditor {
     expect(successes + declines <= 1, path + " has more than one result");
     subtract("charge", path, 1);
     subtract("book", path, successes);
-    subtract("decline", path, declines);
+    const auto payment = bank_.payments.find(path);
+    const bool has_failure_notice = payment != bank_.payments.end() && payment->second.sends_notices &&
+                                    payment->second.status != "succeeded" && !listed_.contains({path, "charge"});
+    subtract("decline", path, has_failure_notice ? 1 : declines);
     subtract("refund", path, is_sold(path) ? 0 : successes);
     if (evidence_.count("Pending", path) > 0 && evidence_.count("Charged", path) + declines == 0)
       subtract_withdrawal(path);

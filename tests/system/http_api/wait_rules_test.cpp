@@ -148,6 +148,21 @@ TEST_F(LaterResults, WithdrawalRunsToItsEndAfterTheFailureHasArrived) {
   EXPECT_EQ(total("after"), "1");
 }
 
+TEST_F(LaterResults, FirstFailureAfterACancellationCommitsOnceAlsoWhileTheWithdrawalIsRetried) {
+  garage_.on_failure = [](Step& step) { step.give("credit/" + step.key(), 1); };
+  settings_.max_attempts = 2;
+  start(garage_);
+  for (const std::string id : {"withdrawn", "busy"}) {
+    book(id);
+    post("/cancel", {{"id", id}});
+    ASSERT_TRUE(records(id, "Dropped"));
+    for (const auto* status : {"failed", "failed", "paid"}) notify(id, status);
+    ASSERT_EQ(parked(), "");
+    EXPECT_TRUE(records(id, "LateChargeUndone"));
+    EXPECT_EQ(total("credit/" + id), "1");
+  }
+}
+
 TEST_F(LaterResults, SettlingACallRetriesItsParkedNotice) {
   garage_.paid = [](Charged charged, Step& step) {
     if (!step.call("capture", [](const std::string&) { return false; }))
