@@ -21,6 +21,18 @@ bool has_result(const StepCalls::Run& run, const StepAdmission& admission) {
   return is_proven;
 }
 
+/// The calls of the earlier notices of this wait, and of a result that has come at once.
+std::vector<CallRecord> calls_of_wait(StepRunner& runner) {
+  const auto& run = runner.context();
+  const auto* immediate = runner.admission().ruling().immediate;
+  auto calls = runner.calls().of_other_jobs();
+  std::erase_if(calls, [&](const CallRecord& made) {
+    if (made.step == run.step.name) return made.cause_id != run.cause.id;
+    return immediate == nullptr || made.step != run.step.finishes || made.cause_id != immediate->cause_id;
+  });
+  return calls;
+}
+
 }  // namespace
 
 MessagePtr StepRunner::run_after_wait(const Message& notice, const std::function<MessagePtr()>& code) {
@@ -29,10 +41,32 @@ MessagePtr StepRunner::run_after_wait(const Message& notice, const std::function
     run_.database.discard_changes();
     is_discarded_ = true;
   };
+  // A trial run that sends nothing tells a repetition from news, which must make its own calls.
+  const auto repeats_failure = [&] {
+    auto shared = calls_of_wait(*this);
+    if (shared.empty()) return false;
+    try {
+      if (!compare(notice, code).empty())
+        shared.clear();
+      else if (!has_nothing_new_)
+        return true;
+    } catch (const Error& error) {
+      if (error.disposition() != Disposition::park || has_database_error_) throw;
+      // It has a new call. So may the usual notice of an immediate failure, which runs another function.
+      std::erase_if(shared, [this](const CallRecord& made) { return made.step == run_.step.name; });
+    }
+    run_.database.discard_changes();
+    repeated_.reset();
+    has_nothing_new_ = false;
+    earlier_calls_ = std::move(shared);
+    return false;
+  };
   run_.database.begin_tentative();
   MessagePtr success;
   if (admission_.verdict() == StepAdmission::Verdict::forbidden) {
     objection_ = compare(notice, code);
+    discard();
+  } else if (!is_first && repeats_failure()) {
     discard();
   } else {
     try {
@@ -66,16 +100,13 @@ std::string StepRunner::compare(const Message& notice, const std::function<Messa
 
 bool StepRunner::answer_from_earlier_run(detail::OutsideCall& call) {
   if (!earlier_calls_) {
-    const auto* immediate = admission_.ruling().immediate;
-    earlier_calls_ = calls_.of_other_jobs();
-    if (only_compares()) std::ranges::copy(run_.journal.calls.records, std::back_inserter(*earlier_calls_));
-    std::erase_if(*earlier_calls_, [&](const CallRecord& made) {
-      if (made.step == run_.step.name) return made.cause_id != run_.cause.id;
-      return immediate == nullptr || made.step != run_.step.finishes || made.cause_id != immediate->cause_id;
-    });
+    earlier_calls_ = calls_of_wait(*this);
+    if (is_discarded_ || admission_.is_forbidden())
+      std::ranges::copy(run_.journal.calls.records, std::back_inserter(*earlier_calls_));
   }
+  const bool may_differ = repeated_ && (repeated_->has_read() || !admission_.is_forbidden());
   return StepCalls::take_answer(*earlier_calls_, call, false) ||
-         (repeated_ && repeated_->has_read() && StepCalls::take_answer(*earlier_calls_, call, true));
+         (may_differ && StepCalls::take_answer(*earlier_calls_, call, true));
 }
 
 MessagePtr StepRunner::as_late(MessagePtr outcome) const {

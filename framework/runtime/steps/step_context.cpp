@@ -22,7 +22,7 @@ StepContext::StepContext(const PlannedStep& step, StepRunner& runner)
       round_(round_of(step, scope_)) {}
 
 AlreadyRecorded StepContext::already_recorded() {
-  nothing_new_ = true;
+  nothing_new_ = !runner_.only_compares() || runner_.is_discarded();  // a real run may follow a comparison
   runner_.note_nothing_new();
   return {};
 }
@@ -119,7 +119,8 @@ void StepContext::undo_exchanges() {
 }
 
 void StepContext::note_exchange(std::function<void()> undone) {
-  if (runner_.is_withdrawing()) return changes_.pop_back();  // a refusal by the step around it does not undo it
+  // A later refusal undoes neither a withdrawal nor a comparison, which is rolled back.
+  if (runner_.is_withdrawing() || runner_.only_compares()) return changes_.pop_back();
   changes_.back().is_exchange = true;
   changes_.back().undone = std::move(undone);
 }
@@ -142,7 +143,8 @@ bool StepContext::add(std::string_view resource, std::int64_t delta) {
   const bool done = use_resource(Use::add, resource, delta) != 0;
   changes_.push_back({std::string(resource), delta, done});
   if (!done) runner_.calls().unreversed().note_denial();
-  return done || runner_.only_compares();  // the recorded result may have taken the last of it
+  // The recorded success may have taken the last of it.
+  return done || (runner_.only_compares() && runner_.admission().verdict() == StepAdmission::Verdict::forbidden);
 }
 
 std::chrono::milliseconds StepContext::from_this_attempt(std::chrono::milliseconds delay) const {

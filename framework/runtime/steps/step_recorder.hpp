@@ -49,6 +49,11 @@ class StepRecorder final : public EffectStep {
     if (call.is_read) run_.record.set_has_call_records(true);  // so that none is taken for lost
     EffectStep::run_call(call);
   }
+  /// A rerun has no stored calls, so it makes only the run that follows a trial.
+  void forget_trial_run() {
+    run_.record.clear_effect();
+    bytes_ = run_.record.command().size();
+  }
   /// Whether the exception being handled is the one that the last effect threw.
   [[nodiscard]] bool last_effect_threw() const { return last_error_ == std::current_exception(); }
   [[nodiscard]] bool last_effect_was_call() const { return after_call_; }

@@ -7,6 +7,7 @@
 #include "core/trace_context.hpp"
 #include "core/utf8.hpp"
 #include "quadrille/detail/provider_stand_in.hpp"
+#include "runtime/steps/step_recorder.hpp"
 
 #include <algorithm>
 #include <array>
@@ -38,15 +39,18 @@ bool lets_clients_cancel(const google::protobuf::FileDescriptor& contract) {
 
 MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigger, Step& step,
                            const detail::StepCode& code) {
-  const auto run_step = [&] { return run_code(entry, trigger, step, code); };
   follows_result_ = !step_of(entry).finishes.empty() && (admission_.verdict() == StepAdmission::Verdict::forbidden ||
                                                          admission_.ruling().is_late || admission_.ruling().has_failed);
   if (run_.cause.withdraws) {
     retry_withdrawal(code);
   } else if (follows_result_) {
+    const auto run_step = [&, recorder = dynamic_cast<StepRecorder*>(&step)] {
+      if (recorder != nullptr && !only_compares()) recorder->forget_trial_run();
+      return run_code(entry, trigger, step, code);
+    };
     if (auto outcome = run_after_wait(trigger, run_step)) return outcome;
   } else {
-    auto outcome = run_step();
+    auto outcome = run_code(entry, trigger, step, code);
     if (!has_nothing_new_) withdraw_pending(code, outcome.get());
     return outcome;
   }

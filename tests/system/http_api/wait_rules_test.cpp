@@ -75,6 +75,31 @@ TEST_F(LaterResults, RepeatedFailureLeavesNothingBehindAndARejectedLateSuccessIs
   EXPECT_THAT(parked(), HasSubstr("results_pkey"));
 }
 
+TEST_F(LaterResults, RepeatedFailureSendsNothingAndALateSuccessMakesItsOwnCalls) {
+  as_owner("CREATE TABLE letters (number serial); GRANT ALL ON letters, letters_number_seq TO PUBLIC");
+  garage_.on_failure = [this](Step& step) {
+    step.call("refresh", [&](const std::string&) { garage_.captures += 100; });
+    const auto [number] = step.query<std::string>("INSERT INTO letters DEFAULT VALUES RETURNING number").at(0);
+    step.call("send letter " + number, [&](const std::string&) { ++garage_.captures; });
+  };
+  garage_.paid = [this](Charged charged, Step& step) {
+    garage_.on_failure(step);
+    if (step.key() == "due") step.call("thank", [](const std::string&) {});
+    return charged;
+  };
+  start(garage_);
+  for (const std::string id : {"declined", "due"}) {
+    book(id, id == "due" ? "Pending" : "Declined");
+    for (const auto* status : {"failed", "paid"}) {
+      for (const auto* sent : {"processing", status, status}) notify(id, sent);
+      EXPECT_EQ(parked(), "");
+      EXPECT_EQ(garage_.captures.exchange(0), 101) << id << " " << status;
+    }
+    EXPECT_TRUE(records(id, "LateChargeUndone"));
+  }
+  EXPECT_EQ(as_owner("SELECT count(*) FROM letters") + " " + total("takings"), "4 2");
+}
+
 TEST_F(LaterResults, FailedWithdrawalIsRetriedUnderItsKeyAndChangesEverythingOnce) {
   const auto keys = std::make_shared<std::vector<std::string>>();
   garage_.withdraw = [this, keys](Step& step) {
