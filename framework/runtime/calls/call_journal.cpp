@@ -64,8 +64,10 @@ bool must_await(const Part& part, const CallRecord& call, const std::set<std::st
     const auto* step = part.declared().find_step(name);
     return step != nullptr && may_stop(part, *step, *caller);
   };
-  if (part.steps_obey_rules() && call.is_exact() && std::ranges::any_of(steps, stops_caller)) return true;
-  if (caller->kind == v1::OBSERVER || call.is_poll()) return false;
+  // A poll may never end, and a query leaves nothing to undo.
+  if (part.steps_obey_rules() && call.is_exact() && !call.is_poll() && std::ranges::any_of(steps, stops_caller))
+    return true;
+  if (caller->kind == v1::OBSERVER || (call.is_poll() && !call.is_exact())) return false;
   if (caller->kind == v1::QUERY && !call.is_exact() && !caller->timeout) return false;  // a released poll
   return std::ranges::any_of(steps, [&](const std::string& name) {
     const auto* step = part.declared().find_step(name);
@@ -127,7 +129,7 @@ void CallJournal::check_none_is_left(const Part& part) const {
   for (std::size_t i = 0; i < calls.records.size(); ++i) {
     const auto& left = calls.records[i];
     if (reached.contains(i) || left_out.contains(i) || !left.stands() ||
-        (!left.is_exact() && kind_of_caller(part, left) == v1::QUERY))
+        ((!left.is_exact() || left.is_poll()) && kind_of_caller(part, left) == v1::QUERY))
       continue;
     if (!left.is_confirmed() && ((left.is_open() && !undecided.contains(i)) || left.is_exact()))
       throw NeedsSettlement(left, "may have been applied, but the step no longer makes it");

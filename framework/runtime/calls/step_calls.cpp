@@ -289,6 +289,11 @@ void StepCalls::step_threw(bool by_effect) {
   if (thrown == Thrown::park && run_.step.start == contract::Start::command)
     for (auto& call : records_)
       if (call.is_open() && call.has_answer()) abandon(call, run_.now);  // the command is refused
+  const bool polls = classify_thrown() == Thrown::not_yet || (!by_effect && is_retry_after());
+  if (polls && run_.step.kind == v1::QUERY && run_.step.start != contract::Start::command &&
+      run_.part.steps_obey_rules())
+    for (auto& call : records_)
+      if (is_own(call) && call.is_exact() && call.has_answer() && call.answer) call.thrown = Thrown::not_yet;
   if (outage_error_ == std::current_exception()) run_.journal.outage = outage_;
   if (const auto& outage = run_.journal.outage)
     run_.part.outages().note_reaction(outage->provider, run_.step.name, Outages::Reaction::waits);

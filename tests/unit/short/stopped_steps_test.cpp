@@ -13,7 +13,8 @@ using quadrille::testing::message;
 using quadrille::testing::SagaState;
 
 struct Dispatch : steps::Dispatch {
-  Booked book(const Packed&, Step& step) override {
+  Screened screen(const Packed&, Step&) override { return {}; }
+  Booked book(const Screened&, Step& step) override {
     for (const std::string request : {"quote", "book"})
       step.call(request, [&](const std::string&) {
         if (request == limited) throw quadrille::RetryAfter(std::chrono::seconds(5), "too many requests");
@@ -46,6 +47,29 @@ TEST(StoppedStep, RunsToItsOutcomeIfItHasCalledAndIsSkippedOtherwise) {
       system.advance(std::chrono::seconds(cancels ? 15 : 60)).expect_state(saga, SagaState::cancelled);
       EXPECT_EQ(dispatch.applied, limited == "book" ? "quote book unbook" : "");
     }
+}
+
+TEST(StoppedStep, QueryThatPollsDelaysNoCancellation) {
+  struct Polls : Dispatch {
+    Screened screen(const Packed&, Step& step) override {
+      step.call("screen", [this](const std::string&) { applied += "screen "; });
+      if (!is_ready) throw quadrille::RetryAfter(std::chrono::seconds(5), "no verdict yet");
+      return {};
+    }
+    bool is_ready = false;
+  };
+  for (const bool cancels : {true, false}) {
+    auto owner = std::make_unique<Polls>();
+    auto& dispatch = *owner;
+    Choreography system;
+    system.add<steps::Desk>().add<steps::Store>().add(std::move(owner));
+    const auto saga = system.when(message<OrderDelivery>("id: '1'"));
+    system.advance(std::chrono::seconds(12));
+    if (cancels) system.when(message<CancelDelivery>("id: '1'"));
+    dispatch.is_ready = !cancels;
+    system.advance(std::chrono::seconds(30)).expect_state(saga, cancels ? SagaState::cancelled : SagaState::running);
+    EXPECT_EQ(dispatch.applied, cancels ? "screen " : "screen quote book ");
+  }
 }
 
 TEST(StoppedStep, LateCommandIsNotToldThatItIsDone) {
