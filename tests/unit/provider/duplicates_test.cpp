@@ -71,6 +71,22 @@ TEST(RefusedDuplicate, StoriesOfEarlierReleasesStillPass) {
   EXPECT_EQ(signup_report<RefusesAtOnce>(repeats_its_answer), "");
 }
 
+TEST(RefusedDuplicate, IsNeitherAPaymentNorTheEqualRequestOfAnotherSaga) {
+  struct Pays : LooksUp {
+    CreateResult create(const SignedUp& user, Step& step) override {
+      if (directory.post(step, "/fees", {{"amount", 5}, {"reference", user.id()}}).is_declined()) return NameTaken{};
+      return UserCreated{};
+    }
+  };
+  EXPECT_EQ(signup_report<Pays>([](FakeProvider& fake) { fake.charges("/fees", {.decline_status = 409}); }), "");
+  FakeProvider fake;
+  with_conflicts(fake);
+  Choreography system;
+  system.add<RefusesAtOnce>();
+  for (const auto* user : {"id: '1' name: 'ada'", "id: '2' name: 'ada'"})
+    system.expect_state(system.when(message<SignUp>(user)), SagaState::completed);
+}
+
 TEST(RefusedDuplicate, BelongsToAnotherSagaOrToAnotherClient) {
   FakeProvider fake;
   with_unique_names(fake);
