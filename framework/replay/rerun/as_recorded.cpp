@@ -155,10 +155,7 @@ class AsRecorded {
   Did repeat_attempt(PlannedRun run, const control::v1::StepRecord* record) {
     run.record = record;
     undo_later_edits(part_, case_, run);
-    const auto changed = tables_.changed_tables();
-    auto did = attempt(run, {}, now_, Keep::never);
-    tables_.changed_tables() = changed;
-    return did;
+    return attempt(run, {}, now_, Keep::never);
   }
 
   /// An attempt whose response is now judged differently takes the place of the last one. Any other may have failed
@@ -194,7 +191,11 @@ class AsRecorded {
     if (keep == Keep::never) watch.run.clear();  // a debugger stops at the attempt that is reported
     watch.has_diverged = has_diverged_;
     watch.makes_up_answers = header_.for_test() && !keeps_events_;
-    return bench_.run(run, std::move(watch), at, keep);
+    const auto changed = tables_.changed_tables();
+    auto did = bench_.run(run, std::move(watch), at, keep);
+    const bool is_silent = did.error.empty() && did.said.empty();
+    if (keep == Keep::never || (keep == Keep::if_silent && !is_silent)) tables_.changed_tables() = changed;
+    return did;
   }
 
   void append(std::vector<Event> events, TimePoint at) {
