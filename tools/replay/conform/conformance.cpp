@@ -184,9 +184,8 @@ void Conformance::judge_hops(const Instance& instance, const std::string& saga) 
   std::vector<std::uint64_t> hops(instance.happened.size(), 1);
   for (std::size_t i = 0; i < instance.happened.size(); ++i) {
     const auto& happening = instance.happened[i];
-    // An orchestrator's clock repeats a command without limit.
-    const bool anew = happening.step >= 0 && (graph_.begins_anew(happening.step) ||
-                                              (graph_.conducts(happening.step) && graph_.step(happening.step).timeout));
+    // An orchestrator repeats a command without limit, and goes on from whichever step of a group replies last.
+    const bool anew = happening.step >= 0 && (graph_.begins_anew(happening.step) || graph_.conducts(happening.step));
     if (!anew && happening.cause >= 0 && static_cast<std::size_t>(happening.cause) < i)
       hops[i] = hops[static_cast<std::size_t>(happening.cause)] + 1;
     // The limit counts the steps up to an end, and observers may follow that.
