@@ -1,5 +1,6 @@
 #include "checker/saga_flow.hpp"
 
+#include "checker/rules/waiting_step.hpp"
 #include "contract/identity.hpp"
 
 #include <algorithm>
@@ -45,8 +46,7 @@ std::vector<Graph::Node> SagaFlow::way_without(const std::vector<Graph::Node>& f
         more = incomplete.insert(node).second || more;
     }
   }
-  return graph_.path(
-      from, [&](Graph::Node node) { return node == to; }, blocked);
+  return graph_.path(from, [&](Graph::Node node) { return node == to; }, blocked);
 }
 
 bool SagaFlow::exclude_each_other(Graph::Node one, Graph::Node other) const {
@@ -118,8 +118,14 @@ std::vector<Graph::Node> SagaFlow::keyed_starts() const {
 
 void SagaFlow::find_parallel() {
   beside_.assign(saga_.nodes.size(), Bits(saga_.nodes.size()));
-  for (const auto node : saga_.nodes)
-    if (!saga_.is_end(node)) mark_parallel({node}, simultaneous(graph_, node));
+  for (const auto node : saga_.nodes) {
+    if (saga_.is_end(node)) continue;
+    auto branches = simultaneous(graph_, node);
+    // The timer that limits a wait brings one of its results, in place of the notice.
+    std::erase_if(branches,
+                  [&](const auto& one) { return one.size() == 1 && waiting_step_of(graph_, one[0]) == node; });
+    mark_parallel({node}, branches);
+  }
   const auto starts = keyed_starts();
   std::vector<std::vector<Graph::Node>> choices;
   choices.reserve(starts.size());

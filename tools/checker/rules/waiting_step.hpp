@@ -1,6 +1,6 @@
 #pragma once
 
-#include "checker/rules.hpp"
+#include "checker/graph.hpp"
 
 #include <algorithm>
 
