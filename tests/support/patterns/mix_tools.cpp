@@ -33,7 +33,9 @@ void audit_debt(const tracker::Choreography& contracts, const MixEvidence& evide
   const auto standing =
       standing_at(contracts, evidence, success.event.saga_id, refunded_at - std::chrono::microseconds(1));
   const bool is_due = success.name == "ChargedLate" || standing.state == history::State::compensating;
-  if (history::is_over(standing.state) || (is_due && standing.owed().empty()))
+  // A saga that a later try has completed stays COMPLETED while it owes a late payment.
+  const bool may_be_over = is_due && standing.state == history::State::completed;
+  if ((history::is_over(standing.state) && !may_be_over) || (is_due && standing.owed().empty()))
     violations.push_back("the tracker shows " + summary_of(standing) + " before the refund of " + success.name + " " +
                          success.path);
 }
