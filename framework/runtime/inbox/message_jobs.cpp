@@ -104,11 +104,15 @@ void MessageJob::check_command(const JobRows& rows) {
 void MessageJob::record_command(JobRows& rows) const {
   if (about.command_key.empty() || is_skipped_ || !state.decision || state.decision->events.empty()) return;
   const auto& part = engine_.context().part;
-  const auto is_pivot = [&](const std::string& step) { return part.step(step).declared->kind == v1::PIVOT; };
-  // A pivot whose participant goes on from its failure has not replied yet, and a resend would fork that loop.
+  // A participant that goes on from a failure has not replied yet, and a resend would fork that loop. The failure of a
+  // retriable step or of a compensation is always its reply.
   const auto refuses = [&](const Event& reply) {
-    return part.event_type(reply.type).failure &&
-           (part.started_by(reply.type).empty() || std::ranges::none_of(about.steps, is_pivot));
+    const auto goes_on = [&](const std::string& name) {
+      const auto& step = part.step(name);
+      return step.declared->kind != v1::RETRIABLE && !step.is_compensation() &&
+             (!part.started_by(reply.type).empty() || !step.timers.empty());
+    };
+    return part.event_type(reply.type).failure && std::ranges::none_of(about.steps, goes_on);
   };
   if (std::ranges::none_of(state.decision->events, refuses))
     rows.executed_commands[command_name()] = {event().id, 200, ""};
