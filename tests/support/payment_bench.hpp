@@ -35,6 +35,7 @@ class ScriptedPayment final : public ::shop::payment::v1::steps::PaymentWith<::s
                                                   const State& state) override {
     ++calls;
     if (before) before(placed.order_id());
+    if (effects) effects(step);
     if (state.stage != ::shop::payment::Stage::none) return step.already_recorded();
     ::shop::payment::v1::AuthorizeOutcome outcome;
     if (say_nothing) return outcome;
@@ -56,6 +57,7 @@ class ScriptedPayment final : public ::shop::payment::v1::steps::PaymentWith<::s
                                          const State& state) override {
     ++calls;
     if (before) before(refused.order_id());
+    if (effects) effects(step);
     if (state.stage == ::shop::payment::Stage::voided) return step.already_recorded();
     ::shop::payment::v1::VoidOutcome outcome;
     outcome.mutable_voided();
@@ -71,6 +73,7 @@ class ScriptedPayment final : public ::shop::payment::v1::steps::PaymentWith<::s
   }
 
   std::function<void(const std::string& key)> before;  ///< may throw
+  std::function<void(Step&)> effects;                  ///< of Authorize and Void
   std::size_t item_bytes = 1;
   bool say_nothing = false;
   bool lapse_for_good = false;

@@ -20,6 +20,9 @@ quadrille_tests(runtime_tests IN runtime_test
           runtime/catch_up_test.cpp runtime/timer_rule_test.cpp runtime/timers_test.cpp runtime/versions_test.cpp runtime/webhook_body_test.cpp
   DEPS quadrille::asking quadrille::memory quadrille::runtime quadrille::shop_order quadrille::shop_payment
        CLI11::CLI11 QuadrilleDep::httplib nlohmann_json::nlohmann_json)
+quadrille_tests(race_tests IN runtime_test
+  SOURCES runtime/call_races_test.cpp runtime/engine_races_test.cpp
+  DEPS quadrille::memory quadrille::runtime quadrille::shop_payment)
 quadrille_tests(tool_tests IN tools_test
   SOURCES saga/act_test.cpp saga/tracker_client_test.cpp replay/progress_test.cpp replay/timeline_test.cpp
           scaffold/scaffold_test.cpp terminal/table_test.cpp embedded/free_port_test.cpp temporary/temporary_path_test.cpp

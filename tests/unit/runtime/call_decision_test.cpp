@@ -62,6 +62,11 @@ TEST_F(CallDecisions, AnUnknownCallIsNotRepeatedAfterAnotherOne) {
   EXPECT_EQ(decide("charge").reason, Reason::may_be_reversed);
 }
 
+TEST_F(CallDecisions, TheAnswerOfACompensatedCallIsNotReplayed) {
+  add("charge", State::answered).handed_over = true;
+  EXPECT_EQ(decide("charge").reason, Reason::compensated);
+}
+
 TEST_F(CallDecisions, NothingNewIsSentPastAStandingCall) {
   std::mt19937 random(1);
   int parked = 0;

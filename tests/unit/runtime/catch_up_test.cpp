@@ -56,6 +56,20 @@ TEST_F(CatchUpRounds, WaitForAnExternalMessageAndThenForItsEvent) {
   EXPECT_TRUE(has_reached(due));
 }
 
+TEST_F(CatchUpRounds, WaitForAnImportedEventInTheOutbox) {
+  ASSERT_TRUE(has_reached(later()));
+  Event imported;
+  imported.id = "1";
+  imported.stream = {"price", "a"};
+  imported.version = 1;
+  {
+    const auto transaction = store_.begin();
+    transaction->events().append({imported});
+    transaction->commit();
+  }
+  EXPECT_FALSE(has_reached(later()));
+}
+
 TEST_F(CatchUpRounds, WaitForAFailingImportUnlessItsStreamIsMissing) {
   consumers_.failing = consumers_.imports = {"imports", "missing"};
   publish("rates.priced");

@@ -249,6 +249,17 @@ TEST_F(Delivering, PoisonIsParkedAndBlocksNobody) {
   EXPECT_EQ(payment_.calls, 1);
 }
 
+TEST_F(Delivering, AnUnreadableMessageIsParkedWithItsBytesUnderAShortId) {
+  start();
+  auto unreadable = to_message(placed("a"));
+  unreadable.headers.erase("ce-version");
+  unreadable.headers["Nats-Msg-Id"] = std::string(3000, 'x');  // too long for an index
+  publish(unreadable);
+  const auto parked = [&] { return store_.begin()->pending().find_waiting("payment", "sequence-1"); };
+  ASSERT_TRUE(reaches([&] { return parked().has_value(); }));
+  EXPECT_EQ(parked().value_or(WaitingMessage()).message.payload, unreadable.payload);
+}
+
 TEST_F(Delivering, WhatCameBySomebodyElsesSubjectIsParkedAndMovesNothing) {
   start();
   const auto elsewhere = event_subject("a", "order", "order", "OrderPlaced");  // where the order service may publish

@@ -21,7 +21,8 @@ class SteppedBench : protected VirtualTime, public PaymentBench {
             .instance = settings_.instance,
             .retry = {.max_attempts = settings_.max_attempts, .backoff = {.first = settings_.first_retry}},
             .poll = std::chrono::milliseconds(0),
-            .drive = runtime::Drive::steps});
+            .drive = runtime::Drive::steps,
+            .tuning = tuning_});
   }
 
   /// Ends the instance as a kill does, so the next one waits for its leases.
@@ -46,6 +47,7 @@ class SteppedBench : protected VirtualTime, public PaymentBench {
     });
   }
 
+  runtime::Tuning tuning_;
   bool commit_has_failed_ = false;
   std::unique_ptr<runtime::Loops> loops_;
 };

@@ -1,3 +1,4 @@
+#include "runtime/service/store_clock.hpp"
 #include "unit/runtime/stepped_bench.hpp"
 
 namespace quadrille {
@@ -45,6 +46,22 @@ TEST_F(Timers, OneWhoseEventIsRefusedKeepsNoOtherBack) {
   EXPECT_EQ(recorded("bad").size(), 1U);
   store_.refuse_events_of("");
   ASSERT_TRUE(reaches([&] { return recorded("bad").size() == 2; }));
+}
+
+TEST_F(Timers, WaitForTheDelayThatTheirErrorNames) {
+  settings_.timeouts["Lapse"] = std::chrono::milliseconds(1);
+  payment_.before = [](const std::string& key) {
+    if (key == "lapse") throw Unknown("void", std::chrono::minutes(10));
+  };
+  start();
+  publish(placed("a"));
+  ASSERT_TRUE(reaches([&] { return payment_.lapses > 0; }));
+  EXPECT_GT(store_.next_timer(), clock_.now() + std::chrono::minutes(9));
+}
+
+TEST_F(Timers, GoByTheClockOfTheDatabase) {
+  virtual_clock_.set(std::max(clock_.now(), system_clock().now()) + std::chrono::days(2));
+  EXPECT_LT(std::chrono::abs(runtime::StoreClock(store_).now() - store_.now()), std::chrono::days(1));
 }
 
 TEST_F(Timers, DoNotRunBeforeTheirTime) {

@@ -176,6 +176,19 @@ TEST(PendingWork, TheUsualNoticeIsHandledBeforeItsAnswer) {
       arcade.actor("till").store.begin()->pending().list(quadrille::runtime::notice_queue("till"), {}, 1).empty());
 }
 
+TEST(PendingWork, ANoticeWhoseTransactionFailsIsStored) {
+  Roles roles;
+  Arcade arcade(roles, 1);
+  for (const auto* id : {"1", "2", "3", "4"}) arcade.order(id);
+  arcade.settle();
+  for (const auto* id : {"2", "3", "4"}) arcade.pay(id);  // from then on, the step needs only one transaction
+  arcade.actor("till").store.fail_next_commit(quadrille::memory::MemoryStore::Fault::before_commit);
+  arcade.pay("1");
+  EXPECT_FALSE(arcade.events["Charged"].contains("1"));
+  arcade.run_for(3s, 500ms);
+  EXPECT_TRUE(arcade.events["Charged"].contains("1"));
+}
+
 TEST(PendingWork, ARememberedReferenceExpires) {
   const Roles roles;
   quadrille::runtime::NoticeWaits waits(roles.till_role.part, roles.till_role.notice_steps);

@@ -1,0 +1,42 @@
+#pragma once
+
+#include "runtime/engine/job.hpp"
+
+namespace quadrille {
+
+/// For jobs that a test hands to the engine by itself.
+inline runtime::JobSource& test_source() {
+  static struct Source final : runtime::JobSource {
+    Source() : JobSource({"timers", {}, {}}) {}
+    void finished(std::span<const runtime::JobPtr>) override {}
+  } source;
+  return source;
+}
+
+/// A job without rows of its own, so only the engine's checks apply to it.
+struct ScriptedJob final : runtime::Job {
+  explicit ScriptedJob(Description description) : Job(test_source(), std::move(description)) {}
+  void request(runtime::RowRequest&) override {}
+  bool admit(runtime::JobRows&) override { return !is_admitted || is_admitted(); }
+  void decide(runtime::UnitOfWork& unit) const override {
+    ++runs;
+    if (run) run(unit);
+  }
+  void record(runtime::JobRows&, bool) override {}
+  void finished() override { is_finished = true; }
+
+  /// Gives it the result of an earlier run.
+  void set_decision(const StreamRest& seen, std::vector<Event> events = {}) {
+    auto& decision = state.decision.emplace();
+    decision.based_on = {seen};
+    decision.events = std::move(events);
+    state.mark = std::make_shared<std::atomic<bool>>(false);
+  }
+
+  std::function<bool()> is_admitted;
+  std::function<void(runtime::UnitOfWork&)> run;
+  mutable std::atomic<int> runs = 0;
+  std::atomic<bool> is_finished = false;
+};
+
+}  // namespace quadrille
