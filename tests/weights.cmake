@@ -25,3 +25,18 @@ weigh(2 170 ".*KillNine" Kills Twins GracefulStop RealEffects RealDesigns FaultP
 weigh(3 170 DeploymentGuide.Kubernetes)
 # These take long, and would otherwise run alone at the end.
 weigh(1 160 ClockSetBack Explorer)
+
+# These tests of the quick programs get the label `full`, and run only with tools/test --all.
+set(full
+  # Slow tests of the shop and the older forms.
+  Explorer.TakesEveryWay Explorer.FindsEachBrokenPromise ShortSteps.OlderCard CallExplorer.FindsThePlainRecipe
+  # Slow tests of frozen features.
+  ConductedShopThatDies RandomOrchestrations RandomVerdicts.AgreeOnOrchestrations LogTailing RelaySwitch
+  # The first waits for a periodic count, and the second needs a validator that only --all installs.
+  Notices.FullStorage Notices.TheirStepsGetNoOpenRoute)
+list(JOIN full "|" pattern)
+set(tests ${unit_test_TESTS} ${tools_test_TESTS} ${simulation_test_TESTS} ${ports_test_TESTS})
+list(FILTER tests INCLUDE REGEX "^(${pattern})")
+if(tests)
+  set_tests_properties(${tests} PROPERTIES LABELS full)
+endif()

@@ -50,6 +50,7 @@ TEST_F(LeasesInUse, AreRenewedAndKeepNoOtherInstanceWaiting) {
   EXPECT_EQ(taken[0].epoch, leases[0].epoch + 1);
   const auto late = store_->begin();
   EXPECT_FALSE(late->leases().verify(leases, "one"));
+  EXPECT_FALSE(late->leases().verify(leases, "two")) << "of an earlier epoch";
 }
 
 TEST_F(LeasesInUse, AreNotGivenBackAndThisDoesNotWaitForLong) {

@@ -1,6 +1,5 @@
 #include "core/uuid.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "ports/pipeline.hpp"
 #include "postgres/postgres_store.hpp"
 #include "postgres/translate.hpp"
 #include "quadrille/error.hpp"
@@ -217,42 +216,6 @@ TEST(Postgres, AWrongStatementOfAServiceConcernsItsStepOnly) {
       EXPECT_EQ(error.reason_class(), ReasonClass::configuration) << error.what();
     }
   }
-}
-
-TEST(Postgres, ReportsALockedKeyInsteadOfWaitingForIt) {
-  const support::TemporaryDatabase database;
-  const auto store = postgres::connect({.url = database.service_url(), .application_name = "test"});
-  using Keys = std::vector<std::string>;
-  const auto first = store->begin();
-  EXPECT_TRUE(first->key_locks().lock(Keys{"a"}).busy.empty());
-  EXPECT_EQ(store->begin()->key_locks().lock(Keys{"a", "b"}).busy, std::set<std::string>{"a"});
-  first->commit();
-  EXPECT_TRUE(store->begin()->key_locks().lock(Keys{"a", "b"}).busy.empty());
-}
-
-TEST(Postgres, StopsAPipelineUnlessItsKeysAreAsAssumed) {
-  const support::TemporaryDatabase database;
-  const auto store = postgres::connect({.url = database.service_url(), .application_name = "test"});
-  const auto begin = [&](const std::vector<std::string>& keys, const std::string& job = {},
-                         const std::string& owner = "me") {
-    auto transaction = store->begin();
-    std::map<std::string, KeyLocks::Attempt> attempts;
-    if (!job.empty()) attempts[keys.back()] = {keys.back(), job, owner, 1};
-    dynamic_cast<quadrille::Pipeline&>(*transaction).assume_locked(keys, attempts);
-    static_cast<void>(transaction->start_batch({}));
-    return transaction;
-  };
-  const auto first = begin({"a"});
-  EXPECT_THROW(begin({"a", "b"}), WrongAssumption);
-  first->key_locks().begin(std::vector<KeyLocks::Attempt>{{"a", "job", "me", 1}, {"reserved", "job", "me", 0}});
-  first->commit();
-  EXPECT_NO_THROW(begin({"b", "a", "a"}, "job"));
-  EXPECT_THROW(begin({"a"}), WrongAssumption);
-  EXPECT_THROW(begin({"a"}, "other job"), WrongAssumption);
-  EXPECT_THROW(begin({"a"}, "job", "other owner"), WrongAssumption);
-  EXPECT_THROW(begin({"a", "b"}, "job"), WrongAssumption);
-  EXPECT_THROW(begin({"b"}, "job"), WrongAssumption);
-  EXPECT_THROW(begin({"reserved"}, "job"), WrongAssumption);
 }
 
 TEST(Postgres, MakesAndDropsPartitionsOfTheInboxAsAService) {

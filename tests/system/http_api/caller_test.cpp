@@ -66,6 +66,14 @@ TEST_F(Customers, ReadAndCancelOnlyTheirOwnSales) {
   EXPECT_EQ(post_as("bob", "/cancel", R"({"sale_id": "1"})").body, while_it_waits.body) << "it tells nothing";
 }
 
+TEST_F(Customers, AStaleIfMatchChangesNothing) {
+  start();
+  ASSERT_EQ(post_as("ada", "/sales", R"({"sale_id": "1"})").status, 201);
+  ASSERT_TRUE(reaches("1", "Bought Requested"));
+  EXPECT_EQ(post("/cancel", R"({"sale_id": "1"})", {{"X-User", "ada"}, {"If-Match", "\"1\""}}).status, 412);
+  EXPECT_EQ(post("/cancel", R"({"sale_id": "1"})", {{"X-User", "ada"}, {"If-Match", "\"2\""}}).status, 201);
+}
+
 TEST_F(Customers, ListGetsTheCallerAndNoParameterOverridesIt) {
   start();
   EXPECT_EQ(get_as("bob & co+", "/sales").body, "{\"items\":[{\"id\":\"121\",\"cents\":1210}]}\n");

@@ -238,6 +238,7 @@ TEST_F(Notices, OlderWebhookRoutesReadFormsAndArraysAndStillRefuseEarlyOnes) {
   EXPECT_EQ(deliver("/array", R"({"items": [{}]})").status, 400);
   open_sale("1");
   open_sale("2");
+  EXPECT_EQ(post("/array", array, {{"X-Signature", "wrong"}}).status, 401);
   EXPECT_EQ(deliver("/form", "sale_id=1", "application/x-www-form-urlencoded").status, 201);
   EXPECT_EQ(deliver("/array", array).status, 201);
 }
