@@ -104,13 +104,17 @@ void MessageJob::check_command(const JobRows& rows) {
 void MessageJob::record_command(JobRows& rows) const {
   if (about.command_key.empty() || is_skipped_ || !state.decision || state.decision->events.empty()) return;
   const auto& part = engine_.context().part;
-  // A participant that goes on from a failure has not replied yet, and a resend would fork that loop. The failure of a
-  // retriable step or of a compensation is always its reply.
+  // A participant that goes on from the failure of a pivot, or of a step in its own loop, has not replied yet, and a
+  // resend would fork that path. Any other failure is the reply, after which the orchestrator may ask again.
+  const auto is_own = [&](const std::string& type) { return part.event_type(type).context == part.name(); };
   const auto refuses = [&](const Event& reply) {
+    const bool is_followed = !part.started_by(reply.type).empty();
     const auto goes_on = [&](const std::string& name) {
       const auto& step = part.step(name);
-      return step.declared->kind != v1::RETRIABLE && !step.is_compensation() &&
-             (!part.started_by(reply.type).empty() || !step.timers.empty());
+      const auto kind = step.declared->kind;
+      if (kind == v1::RETRIABLE || step.is_compensation()) return false;
+      const bool loops = std::ranges::any_of(step.declared->triggers, is_own);
+      return loops ? is_followed || !step.timers.empty() : is_followed && kind == v1::PIVOT;
     };
     return part.event_type(reply.type).failure && std::ranges::none_of(about.steps, goes_on);
   };
