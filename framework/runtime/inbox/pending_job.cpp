@@ -67,14 +67,10 @@ bool PendingJob::admit(JobRows& rows) {
   }
   finding_ =
       !state.failure && content_.event && engine_.handler().leaves(event()) ? Finding::for_newer_version : Finding::due;
-  if (finding_ == Finding::due && needs_run()) {
-    const auto& part = engine_.context().part;
-    const bool has_limit = engine_.settings().step_limits.contains(step_name());
-    if (about.command_key.empty())
-      is_skipped_ = has_limit && content_.event && is_cancelled_in_queue(part, rows.transaction, message_, event());
-    else if (!is_skipped_ && (has_limit || message_.attempts > 0 || message_.stuck))
-      is_skipped_ = !superseding_command(part, rows.transaction, message_, rows.now).empty();
-  }
+  const bool was_held_up =
+      message_.attempts > 0 || message_.stuck || engine_.settings().step_limits.contains(step_name());
+  if (finding_ == Finding::due && needs_run() && was_held_up && !is_skipped_)
+    is_skipped_ = !superseding_message(engine_.context().part, rows.transaction, message_, rows.now).empty();
   return finding_ == Finding::due;
 }
 

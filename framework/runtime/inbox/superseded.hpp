@@ -5,18 +5,13 @@
 
 namespace quadrille::runtime {
 
-/// A failed command is superseded once its orchestrator no longer awaits the reply, unless a call of it stands. A
-/// compensation behind it shows that, and so does the timeout of a query, which has no compensation. Returns the id of
-/// the newest such compensation or of that query, and otherwise nothing.
-[[nodiscard]] std::string superseding_command(const Part& part, Transaction& transaction, const WaitingMessage& message,
+/// A cancellation cannot overtake a pending message in its own stream, so that message is skipped instead, unless a
+/// call of it stands. Returns the id of the newest such cancellation behind it, or its own if it is an orchestrator's
+/// query that has timed out. Otherwise returns nothing.
+[[nodiscard]] std::string superseding_message(const Part& part, Transaction& transaction, const WaitingMessage& message,
                                               TimePoint now);
 
-/// The event has waited for a step limit, and the trigger of the step's null_safe compensation is behind it in its
-/// stream. From another stream, that trigger would have overtaken it, and the step would be skipped.
-[[nodiscard]] bool is_cancelled_in_queue(const Part& part, Transaction& transaction, const WaitingMessage& message,
-                                         const Event& event);
-
-/// Finds superseded commands, and stuck messages whose steps a rule has come to forbid, as after their saga's timeout.
+/// Finds superseded messages, and stuck ones whose steps a rule has come to forbid, as after their saga's timeout.
 /// An operator has nothing to repair there, so each is made due once more. Its steps are then skipped.
 class SupersededMessages {
  public:
