@@ -78,7 +78,7 @@ groups:
     rules:
       - alert: HealthCheckFails
         expr: >-
-          max by (participant, check) (health_check_failing{check!~"broker|database|leases|steps|webhooks"}
+          max by (participant, check) (health_check_failing{check!~"broker|database|leases|steps"}
           or min_over_time(health_check_failing{check=~"broker|database"}[15s])) == 1
         for: 0s  # the participant has waited already
         labels: {severity: critical}
@@ -89,7 +89,7 @@ groups:
   - name: participants
     rules:
       - alert: WebhooksAtRisk
-        expr: max by (participant) (health_check_failing{check="webhooks"}) == 1
+        expr: max by (participant) (webhooks_at_risk) == 1
         for: 2m
         labels: {severity: warning}
         annotations:

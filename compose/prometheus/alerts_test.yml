@@ -36,8 +36,8 @@ tests:
   - name: WebhooksAtRisk
     interval: 1m
     input_series:
-      - {series: 'health_check_failing{participant="payment", check="webhooks"}', values: 0x10 1x20}
-      - {series: 'health_check_failing{participant="order", check="webhooks"}', values: 0x30}
+      - {series: 'webhooks_at_risk{participant="payment"}', values: 0x10 1x20}
+      - {series: 'webhooks_at_risk{participant="order"}', values: 0x30}
     promql_expr_test:
       - {expr: 'ALERTS{alertname="WebhooksAtRisk", alertstate="firing"}', eval_time: 10m, exp_samples: []}
       - expr: ALERTS{alertname="WebhooksAtRisk", alertstate="firing"}

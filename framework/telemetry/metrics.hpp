@@ -51,6 +51,7 @@ enum class Gauge {
   broker_connected,      //
   leases_current,        //
   health_check_failing,  ///< check
+  webhooks_at_risk,      //
   steps_running,         ///< step
   steps_hanging,         ///< step
   jobs_queued,           //

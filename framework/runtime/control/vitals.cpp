@@ -77,7 +77,10 @@ Response Vitals::metrics() const {
   instruments_.metrics.set(telemetry::Gauge::leases_current, leases_.current() ? 1 : 0);
   instruments_.metrics.set(telemetry::Gauge::recent_crashes, static_cast<double>(leases_.recent_crashes()));
   for (const auto& [check, reason] : health_.readiness().reasons)
-    instruments_.metrics.set(telemetry::Gauge::health_check_failing, reason == "ok" ? 0 : 1, {check});
+    if (check == "webhooks")  // the alert rules of earlier releases treat every unknown check as critical
+      instruments_.metrics.set(telemetry::Gauge::webhooks_at_risk, reason == "ok" ? 0 : 1);
+    else
+      instruments_.metrics.set(telemetry::Gauge::health_check_failing, reason == "ok" ? 0 : 1, {check});
   return {200, instruments_.metrics.text(), "text/plain; version=0.0.4; charset=utf-8", {}};
 }
 

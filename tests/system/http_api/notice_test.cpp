@@ -104,6 +104,16 @@ TEST_F(Notices, EarlyOnesOutliveARestartAndRunWhenTheirWaitOpens) {
   EXPECT_TRUE(stores(0));
 }
 
+TEST_F(Notices, InvalidSignaturesAreReportedWithoutACriticalAlert) {
+  start();
+  for (int i = 0; i < 5; ++i) EXPECT_EQ(post("/bank", event("e1", "payment.succeeded", "1")).status, 401);
+  if (!service_) FAIL();
+  service_->health().report("webhooks", service_->webhook_failure());  // as the program's periodic check does
+  EXPECT_THAT(get("/metrics").body, HasSubstr("webhooks_at_risk{participant=\"counter\"} 1"));
+  EXPECT_THAT(get("/ready").body, HasSubstr("invalid signature"));
+  EXPECT_THAT(get("/metrics").body, ::testing::Not(HasSubstr("check=\"webhooks\"")));
+}
+
 TEST_F(Notices, OtherTypesAreAcknowledgedAndNothingUnverifiedIsStored) {
   start();
   EXPECT_EQ(deliver("/bank", R"({"type": "balance.available", "data": {"object": {"cents": 5}}})").status, 200);
