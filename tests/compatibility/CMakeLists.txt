@@ -14,8 +14,9 @@ quadrille_tests(contract_compatibility_tests IN tools_test
   DEPS quadrille::embedded nlohmann_json::nlohmann_json)
 
 # tests/campaigns/rolling-upgrade runs it, after it has built the old programs.
-quadrille_program(rolling-upgrade SOURCES card_upgrade.cpp rolling_upgrade_main.cpp
-  DEPS quadrille::places quadrille::shop_load quadrille::test_support nlohmann_json::nlohmann_json QuadrilleDep::httplib QuadrilleDep::pqxx)
+quadrille_program(rolling-upgrade SOURCES card_upgrade.cpp pending_upgrade.cpp rolling_upgrade_main.cpp
+  DEPS quadrille::places quadrille::shop_load quadrille::test_support nlohmann_json::nlohmann_json OpenSSL::Crypto QuadrilleDep::httplib
+       QuadrilleDep::pqxx)
 add_dependencies(rolling-upgrade quadrille card ${shop})
 
 if(NOT QUADRILLE_SANITIZE)  # the project is built without sanitizers and could not link

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include <condition_variable>
+#include <functional>
 #include <mutex>
 #include <optional>
 #include <stdexcept>
@@ -24,15 +25,17 @@ class CardProvider {
     auto operator<=>(const Request&) const = default;
   };
 
-  CardProvider() {
+  /// `amend` may change each answer. It runs under the provider's lock.
+  explicit CardProvider(const std::function<void(const Request&, httplib::Response&)>& amend = {}) {
     server_.new_task_queue = [] { return new httplib::ThreadPool(256); };  // each held answer occupies a thread
     server_.set_keep_alive_max_count(1);
-    server_.Post(".*", [this](const httplib::Request& request, httplib::Response& response) {
+    server_.Post(".*", [this, amend](const httplib::Request& request, httplib::Response& response) {
       const Request received{request.get_header_value("Idempotency-Key"), request.path, request.body};
       std::unique_lock lock(mutex_);
       requests_.push_back(received);
       released_.wait(lock, [&] { return !held_paths_ || !request.path.starts_with(*held_paths_); });
       response.set_content(nlohmann::json{{"id", id_of(received)}}.dump(), "application/json");
+      if (amend) amend(received, response);
     });
     port_ = server_.bind_to_any_port("127.0.0.1");
     if (port_ < 0) throw std::runtime_error("the card provider has no port");

@@ -2,9 +2,6 @@
 
 #include "compatibility/card_provider.hpp"
 #include "compatibility/rollout.hpp"
-#include "support/eventually.hpp"
-
-#include <pqxx/pqxx>
 
 #include <csignal>
 #include <iostream>
@@ -30,10 +27,11 @@ class CardUpgrade {
   CardUpgrade(const fs::path& old, bool is_audited)
       : old_programs_(old / "build/dev/bin"),
         is_audited_(is_audited),
-        rollout_([this](const fs::path& folder) { return services(folder); }, collect_migrations(old)) {
+        rollout_([this](const fs::path& folder) { return services(folder); },
+                 collect_card_migrations(old, migrations_.path())) {
     if (!is_audited) return;
     for (const auto& [name, table] : tables)
-      column(name, audit_triggers + table + " FOR EACH ROW EXECUTE FUNCTION audit()");
+      rollout_.column(name, audit_triggers + table + " FOR EACH ROW EXECUTE FUNCTION audit()");
   }
 
   /// Each participant has one partition. The instance that stops always holds it, because the other one has started
@@ -68,23 +66,6 @@ class CardUpgrade {
     for (const auto& [name, table] : tables)
       specs.push_back({name, folder / "card", {{"QUADRILLE_PARTICIPANT", name}, {"QUADRILLE_BANK_URL", bank_.url()}}});
     return specs;
-  }
-
-  [[nodiscard]] fs::path collect_migrations(const fs::path& old) const {
-    fs::copy(old / "services/card/migrations", migrations_.path(), fs::copy_options::recursive);
-    fs::copy(old / "migrations/framework", migrations_.path() / "framework");
-    return migrations_.path();
-  }
-
-  std::vector<std::string> column(const std::string& participant, const std::string& statement) {
-    pqxx::connection connection(rollout_.system().owner_url(participant));
-    std::vector<std::string> values;
-    for (const auto& row : pqxx::nontransaction(connection).exec(statement)) values.emplace_back(row[0].c_str());
-    return values;
-  }
-
-  static void require(const std::string& what, const std::function<bool()>& condition) {
-    if (!eventually(condition)) throw std::runtime_error("waited in vain until " + what);
   }
 
   /// The lamps are sold out, so every third order is refunded.
@@ -132,8 +113,9 @@ class CardUpgrade {
   }
 
   void await_ends(const std::string& phase) {
-    require("all sagas have ended, in the phase: " + phase,
-            [&] { return std::ssize(column("order", "SELECT 1 FROM orders WHERE status <> 'placed'")) == orders_; });
+    require("all sagas have ended, in the phase: " + phase, [&] {
+      return std::ssize(rollout_.column("order", "SELECT 1 FROM orders WHERE status <> 'placed'")) == orders_;
+    });
     std::cout << phase << ": " << orders_ << " sagas have ended, with " << bank_.requests().size() << " requests"
               << std::endl;
   }
@@ -150,7 +132,7 @@ class CardUpgrade {
   }
 
   void expect_rows(const std::string& participant, const std::string& query, const std::multiset<std::string>& wanted) {
-    const auto rows = column(participant, query);
+    const auto rows = rollout_.column(participant, query);
     if (std::multiset(rows.begin(), rows.end()) != wanted)
       faults_.push_back(query + " returns " + nlohmann::json(rows).dump() + ", not " + nlohmann::json(wanted).dump());
   }

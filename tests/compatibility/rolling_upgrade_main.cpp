@@ -1,5 +1,6 @@
 // rolling-upgrade EXAMPLE OLD_TREE: upgrades an example under load. tests/campaigns/rolling-upgrade builds and runs it.
 #include "compatibility/card_upgrade.hpp"
+#include "compatibility/pending_upgrade.hpp"
 #include "compatibility/rollout.hpp"
 #include "load/audit.hpp"
 #include "local_servers/embedded/probe.hpp"
@@ -100,10 +101,11 @@ class RollingUpgrade {
 int main(int argc, char** argv) {
   try {
     const std::string example = argc == 3 ? argv[1] : "";
-    if (example != "shop" && example != "card" && example != "audited-card")
-      throw std::runtime_error("usage: rolling-upgrade shop|card|audited-card OLD_TREE");
-    const auto faults = example == "shop" ? quadrille::RollingUpgrade(argv[2]).run()
-                                          : quadrille::upgrade_card(argv[2], example == "audited-card");
+    if (example != "shop" && example != "card" && example != "audited-card" && example != "pending")
+      throw std::runtime_error("usage: rolling-upgrade shop|card|audited-card|pending OLD_TREE");
+    const auto faults = example == "shop"      ? quadrille::RollingUpgrade(argv[2]).run()
+                        : example == "pending" ? quadrille::upgrade_pending(argv[2])
+                                               : quadrille::upgrade_card(argv[2], example == "audited-card");
     for (const auto& fault : faults) std::cout << fault << "\n";
     return faults.empty() ? 0 : 1;
   } catch (const std::exception& error) {
