@@ -57,8 +57,8 @@ bool NoticeIntake::accept(std::span<const Notice> notices) {
   const auto until = std::min(arrived + 2 * waited + patience, arrived + 4 * patience);
   const auto keys = aggregates_of(notices);
   for (std::size_t i = 0; i < rows.size(); ++i)
-    rows[i].aggregate =
-        index_key(keys[i].empty() && notices[i].step->correlation.empty() ? rows[i].stream.key : keys[i]);
+    if (!keys[i].empty() || notices[i].step->correlation.empty())
+      rows[i].aggregate = index_key(keys[i].empty() ? rows[i].stream.key : keys[i]);
   // Only the pending messages keep the order within a request, and give every delivery the same generated key.
   return (rows.size() == 1 && !keys.front().empty() && run_now(rows.front(), keys.front(), until)) ||
          store(std::move(rows));
@@ -87,7 +87,7 @@ std::vector<std::string> NoticeIntake::aggregates_of(std::span<const Notice> not
 
 bool NoticeIntake::run_now(const WaitingMessage& row, const std::string& key, Instant until) {
   const auto job = std::make_shared<NoticeJob>(*this, NoticeTry{context_, retry_, health_, row}, key);
-  if (engine_.may_take_long(*job)) return false;
+  if (engine_.may_take_long(*job) || may_overtake(row)) return false;
   auto future = job->result();
   engine_.submit({job});
   engine_.drain(key);
@@ -98,6 +98,12 @@ bool NoticeIntake::run_now(const WaitingMessage& row, const std::string& key, In
     wake_poller_();
   }
   return result != NoticeTry::Result::none;
+}
+
+bool NoticeIntake::may_overtake(const WaitingMessage& row) {
+  const std::scoped_lock lock(mutex_);
+  const auto* step = stored_steps_.find(row.aggregate);
+  return step != nullptr && *step != row.step;
 }
 
 bool NoticeIntake::store(std::vector<WaitingMessage> rows) {
@@ -118,6 +124,8 @@ bool NoticeIntake::store(std::vector<WaitingMessage> rows) {
   health_.note_added(rows.size());
   context_.instruments.metrics.add(telemetry::Counter::notices, {"duplicate"}, static_cast<double>(duplicates));
   wake_poller_();
+  const std::scoped_lock lock(mutex_);
+  for (const auto& row : rows) stored_steps_.put(row.aggregate, row.step);
   return true;
 }
 

@@ -15,7 +15,7 @@ namespace quadrille::runtime {
 bool WaitingRoom::poll(Share share) {
   const auto& context = engine_.context();
   if (context.store.outlook().next_pending > context.clock.now()) return false;
-  room_ = engine_.room_for_backlog();
+  room_.clear();  // notices wait for their limits in the engine, which keeps the order of an aggregate across steps
   others_steps_.clear();
   const auto running = polled_.snapshot();
   const auto submit = [this](std::vector<JobPtr> jobs) {
@@ -28,6 +28,7 @@ bool WaitingRoom::poll(Share share) {
     notices = take_due(notice_queue(context.part.name()), running);
     if (!notices.empty()) submit(notice_jobs_(*this, notices));
   }
+  room_ = engine_.room_for_backlog();
   for (const auto& [step, limit] : engine_.settings().step_limits)
     if (share != Share::all && limit.total_rate > 0) others_steps_.push_back(step);
   auto due = share == Share::none ? std::vector<WaitingMessage>() : take_due(context.part.name(), running);
@@ -39,7 +40,7 @@ bool WaitingRoom::poll(Share share) {
 bool WaitingRoom::take_room(const WaitingMessage& message) {
   std::set steps{message.step};
   for (const auto* step : engine_.context().part.started_by(decoded_header(message.message, "ce-type")))
-    if (message.kind != PendingKind::notice) steps.insert(step->declared->name);
+    steps.insert(step->declared->name);
   for (const auto& step : steps)
     if ((room_.contains(step) && room_[step] == 0) ||
         (!message.is_kept() && std::ranges::count(others_steps_, step) > 0))

@@ -282,5 +282,15 @@ TEST_F(Notices, TheirStepsGetNoOpenRouteAndOpenApiDescribesThem) {
   EXPECT_EQ(quadrille::complaints("openapi", {folder.path() / "openapi.json"}), "");
 }
 
+TEST_F(Notices, ArrivingOneFollowsAStoredOneOfAnotherStepOfItsAggregate) {
+  settings_.step_limits["Confirm"].rate = 2;
+  start();
+  const auto sales = {"1", "2", "3", "4", "5", "6"};
+  for (const auto* sale : sales) open_sale(sale);
+  for (const auto* sale : sales) EXPECT_EQ(pay(sale, sale), 200);
+  EXPECT_EQ(deliver("/bank", event("e7", "payment.failed", "6")).status, 200);
+  EXPECT_TRUE(reaches("6", "Bought Requested Paid")) << history("6");
+}
+
 }  // namespace
 }  // namespace licence

@@ -18,7 +18,10 @@ using quadrille::testing::World;
 
 struct Till : steps::Till {
   ChargeResult charge(const Ordered& order, Step& step) override {
-    step.call("charge", [&](const std::string&) { charges.push_back(order.id()); });
+    step.call("charge", [&](const std::string&) {
+      charges.push_back(order.id());
+      if (std::exchange(loses_next_answer, false)) throw quadrille::Unknown("charge");
+    });
     Pending pending;
     pending.set_charge_id("ch-" + order.id());
     if (pays_at_once) return quadrille::from<Charged>(pending);
@@ -29,6 +32,11 @@ struct Till : steps::Till {
     step.call("refund", [&](const std::string& key) { refunds[step.key()].insert(key); });
     return {};
   }
+  void withdraw_charge(const Pending& pending, Step&) override {
+    if (pending.id() == "busy" && ++withdrawals == 1) throw quadrille::RetryAfter(1s, "too many requests");
+  }
+  int withdrawals = 0;  ///< of the game "busy"
+  bool loses_next_answer = false;
   bool pays_at_once = false;
   std::vector<std::string> charges;
   std::map<std::string, std::set<std::string>> refunds;  ///< the keys of each game
@@ -229,6 +237,45 @@ TEST(PendingWork, OrdersThatTimeOutInTheBacklogAreNotChargedAndLaterOnesStart) {
   EXPECT_TRUE(std::ranges::is_partitioned(roles.till.charges, [](const auto& id) { return id.starts_with("burst"); }))
       << ::testing::PrintToString(roles.till.charges);
   for (int i = 10; i < 20; ++i) EXPECT_EQ(arcade.events["Completed"].count("later-" + std::to_string(i)), 1U) << i;
+}
+
+TEST(PendingWork, AnUnclaimedNoticeInABacklogHoldsNoTimer) {
+  Roles roles;
+  roles.till_role.step_limits["FinishCharge"].rate = 0.2;
+  Arcade arcade(roles, 1);
+  for (const auto* id : {"unpaid", "1", "2", "3", "4", "5"}) arcade.order(id);
+  for (const auto* id : {"1", "2", "3", "4", "5", "of-another-shop"}) {
+    arcade.run_for(250ms, 250ms);
+    arcade.pay(id);
+  }
+  arcade.run_for(12s, 250ms);
+  EXPECT_TRUE(arcade.events["Declined"].contains("unpaid"));
+}
+
+TEST(PendingWork, ANoticeThatIsStoredWhileItsWaitOpensHoldsItsTimer) {
+  using Moment = quadrille::memory::MemoryStore::Moment;
+  Roles roles;
+  int transactions = 0;
+  Arcade arcade(roles, 1);
+  auto& till = arcade.actor("till");
+  auto& instance = *arcade.instances()[till.instances.front()];
+  arcade.run_for(1s, 250ms);
+  arcade.order("1");
+  // The charge commits between the look-up of the notice and its insertion.
+  till.store.on_moment([&](Moment moment) {
+    if (moment == Moment::before_begin && ++transactions == 2) arcade.settle();
+  });
+  arcade.pay("1");
+  EXPECT_THAT(
+      till.store.begin()->pending().list(quadrille::runtime::notice_queue("till"), {}, 1),
+      ::testing::ElementsAre(::testing::Field(&quadrille::WaitingMessage::aggregate, ::testing::AnyOf("", "1"))));
+  arcade.stop(instance, true);
+  arcade.advance(8s);
+  arcade.start(instance);
+  for (const auto loop : {World::Loop::leases, World::Loop::sweeper}) arcade.step(instance, loop);
+  arcade.run_for(3s, 250ms);
+  EXPECT_TRUE(arcade.events["Completed"].contains("1"));
+  EXPECT_THAT(roles.till.refunds, ::testing::IsEmpty());
 }
 
 }  // namespace
