@@ -46,7 +46,8 @@ Job::Description describe_command(const Engine::Context& context, const contract
                   .trace = trace_id(request.trace_context)},
           .isolate = is_polled || (!step.continues.empty() && request.notice == no),
           .start_by = timer || request.notice != no ? Instant::max() : context.clock.steady() + request.patience,
-          .is_notice = request.notice != no};
+          .is_notice = request.notice != no,
+          .cancels = step.cancels};
 }
 
 /// Whether a step that recorded no event may have changed something.

@@ -39,8 +39,9 @@ void JobRows::remove_pending(const PendingName& name) {
 
 bool Job::was_skipped() const {
   // The step of a notice runs even if it is then overruled.
-  return state.decision && !about.is_notice &&
-         std::ranges::none_of(state.decision->tally.runs, [](const auto& run) { return run->objection.empty(); });
+  return state.decision && !about.is_notice && std::ranges::none_of(state.decision->tally.runs, [](const auto& run) {
+           return run->objection.empty() && !run->had_nothing_to_undo;
+         });
 }
 
 void Job::enter(Stage next) {

@@ -52,6 +52,7 @@ struct JobRows {
   std::map<PendingName, std::optional<WaitingMessage>> pending;
   std::map<StreamName, History> first_pages;  ///< of RowRequest::whole_streams
   std::map<StreamName, std::uint64_t> oldest_notices;
+  std::optional<std::vector<WaitingMessage>> later_pending;  ///< in the streams of `pending`; read on demand
   // Written together after the last job.
   std::vector<WaitingMessage> new_pending;
   std::vector<WaitingMessage> new_notices;
@@ -131,6 +132,8 @@ class Job {
     StreamName stream{};    ///< of its event
     bool compensates = false;
     bool is_notice = false;
+    bool cancels = false;    ///< it is a compensation, or a request that can make a queued step needless
+    bool has_begun = false;  ///< it continues work that has had its turn within a step limit
   };
   /// What its runs have found. Belongs to the thread that has taken the job from the scheduler.
   struct State {
@@ -214,7 +217,7 @@ class Job {
     return !state.decision && !state.failure && !state.cancelled && !state.not_admitted;
   }
 
-  /// A rule has kept all its steps from running.
+  /// A rule has kept the code of all its steps from running.
   [[nodiscard]] bool was_skipped() const;
   [[nodiscard]] Stage stage() const { return stage_; }
   [[nodiscard]] bool is_loading() const { return stage_ == Stage::loading || stage_ == Stage::attempting; }

@@ -12,9 +12,10 @@ void Scheduler::add(JobPtr job, Instant now) {
   load.bytes += job->about.bytes;
   const auto gives_way = [&](const Entry& other) {
     const auto& about = other.job->about;
-    return job->about.compensates && !about.compensates && !about.stream.category.empty() &&
-           about.stream != job->about.stream && !other.taken && !other.has_keys && other.job->needs_run() &&
-           (about.steps.empty() || profiles_.has_limit(about.steps));
+    const bool keeps_order =
+        about.stream != job->about.stream || (other.job->source.traits.is_backlog && !job->source.traits.is_backlog);
+    return job->about.cancels && !about.stream.category.empty() && keeps_order && !other.taken && !other.has_keys &&
+           other.job->needs_run() && (about.steps.empty() || (!about.cancels && profiles_.has_limit(about.steps)));
   };
   auto place = std::find_if_not(queue.entries.rbegin(), queue.entries.rend(), gives_way).base();
   while (place != queue.entries.end() && place->job->about.steps.empty()) ++place;
@@ -30,8 +31,10 @@ void Scheduler::make_idle(Queue& queue) {
   queue.is_idle = !queue.entries.front().taken;
   if (!queue.is_idle) return;
   const auto& job = *queue.entries.front().job;
+  const bool has_begun = job.about.has_begun || job.state.has_attempt || job.has_copy;
   const auto work = !job.needs_run()          ? Lane::Work::record
                     : job.state.busy_runs > 0 ? Lane::Work::run_busy
+                    : has_begun               ? Lane::Work::resume
                                               : Lane::Work::run;
   auto lane = std::ranges::find_if(lanes_, [&](const Lane& other) {
     return other.source == &job.source && other.work == work && other.steps == job.about.steps;
@@ -105,7 +108,10 @@ bool Scheduler::take_from(Queue& queue, const Demand& demand, Instant now, std::
     const bool must_lead = is_alone || job.mode() >= Mode::leading || !job.about.command_key.empty();
     auto stage = !runs ? Stage::committing : must_lead && job.may_be_set_aside() ? Stage::deferring : Stage::loading;
     if (stage == Stage::loading) {
-      if (!jobs.empty() && jobs.back()->stage() == Stage::deferring) break;
+      // It has to see the rows that such a job stores.
+      if (!jobs.empty() &&
+          (jobs.back()->stage() == Stage::deferring || (jobs.back()->about.cancels && job.source.traits.is_backlog)))
+        break;
       const bool leads = may_take_keys(entry, alone);
       if ((!leads && (must_lead || !may_take_keys(entry, chain))) || (is_alone && !demand.may_launch)) break;
       if (!profiles_.reserve(job, now)) return !jobs.empty();
@@ -252,7 +258,7 @@ std::map<std::string, std::size_t> Scheduler::ready_backlog(Instant now) const {
   };
   std::map<std::string, std::size_t> counts;
   for (const auto& lane : lanes_)
-    if (lane.source->traits.is_backlog && lane.work == Lane::Work::run)
+    if (lane.source->traits.is_backlog && (lane.work == Lane::Work::run || lane.work == Lane::Work::resume))
       for (const auto& step : lane.steps) counts[step] += std::ranges::count_if(lane.queues, is_ready);
   return counts;
 }

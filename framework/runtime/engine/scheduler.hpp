@@ -22,7 +22,8 @@ class Scheduler {
  public:
   explicit Scheduler(StepProfiles& profiles) : profiles_(profiles) {}
 
-  /// A compensation goes before the events of other streams that only wait for a step limit, so that they are skipped.
+  /// A cancellation goes before the events that only wait for a step limit, so that they are skipped. Within one
+  /// stream, it passes only pending messages, and is then stored behind them.
   void add(JobPtr job, Instant now = {});
   struct Demand {
     std::size_t max_jobs = 1;
@@ -73,7 +74,7 @@ class Scheduler {
   };
   /// The idle queues whose first jobs are of one kind, and so share their limits. Longest wait first.
   struct Lane {
-    enum class Work { record, run, run_busy };
+    enum class Work { record, run, resume, run_busy };
     const JobSource* source;
     std::set<std::string> steps;
     Work work;

@@ -37,6 +37,7 @@ Job::Description with_event(Job::Description about, Engine& engine, const Messag
   about.steps = std::move(targets.steps);
   about.stream = event->stream;
   about.compensates = !content.crash && engine.handler().compensates(*event);
+  about.cancels = about.compensates || engine.context().part.is_cancelling(event->type);
   // Only a delivery has a lease. A pending message holds up the rest of its stream, so it runs at once.
   about.may_wait = !about.lease.empty() && !engine.handler().may_start_something(*event);
   if (!content.wait) about.aggregates = std::move(targets.keys);
@@ -163,7 +164,8 @@ DeliveryJob::DeliveryJob(JobSource& its_source, Engine& engine, const RetryPolic
                  {.id = inbox_id(delivery),
                   .lease = std::move(lease),
                   .bytes = 2 * delivery.message.payload.size(),
-                  .isolate = delivery.attempt > 1},  // it may have ended a process
+                  .isolate = delivery.attempt > 1,  // it may have ended a process
+                  .has_begun = delivery.attempt > 1},
                  std::move(content)),
       delivery_(std::move(delivery)) {}
 
@@ -261,7 +263,8 @@ void DeliveryJob::defer(JobRows& rows) {
   rows.gate.hold_back(message.stream, message.version);
   if (verdict == Gate::Verdict::next) {
     message.state = Waiting::behind;
-    message.reason = "waits for a step limit or for other work on its key";
+    message.reason =
+        delay_.count() > 0 ? "its step is still running" : "waits for a step limit or for other work on its key";
   } else {
     message.state = Waiting::gap;
     message.waits_for = WaitsFor::gap;

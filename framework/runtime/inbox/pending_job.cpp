@@ -7,6 +7,23 @@
 #include "runtime/steps/edited_retry.hpp"
 
 namespace quadrille::runtime {
+namespace {
+
+/// What is behind the pending messages of a batch. One query serves all of them.
+std::span<const WaitingMessage> later_messages(JobRows& rows) {
+  if (!rows.later_pending) {
+    std::map<StreamName, std::uint64_t> versions;
+    for (const auto& [name, row] : rows.pending)
+      if (row && row->kind != PendingKind::notice) {
+        auto& oldest = versions.try_emplace(row->stream, row->version).first->second;
+        oldest = std::min(oldest, row->version);
+      }
+    rows.later_pending = rows.transaction.pending().following(rows.speaker.participant, versions, max_later_messages);
+  }
+  return *rows.later_pending;
+}
+
+}  // namespace
 
 PendingJob::PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy& retry, WaitingMessage message,
                        bool despite_gap, bool is_suspect, std::optional<Failure> wait)
@@ -14,7 +31,8 @@ PendingJob::PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy&
                  {.id = message.message_id,
                   .key = message.has_own_queue() ? message.aggregate : "",
                   .bytes = 2 * message.message.payload.size(),
-                  .isolate = is_suspect},
+                  .isolate = is_suspect,
+                  .has_begun = message.attempts > 0},
                  read(engine, message.message, is_suspect, std::move(wait))),
       message_(std::move(message)),
       despite_gap_(despite_gap) {
@@ -67,10 +85,15 @@ bool PendingJob::admit(JobRows& rows) {
   }
   finding_ =
       !state.failure && content_.event && engine_.handler().leaves(event()) ? Finding::for_newer_version : Finding::due;
+  const auto& limits = engine_.settings().step_limits;
   const bool was_held_up =
-      message_.attempts > 0 || message_.stuck || engine_.settings().step_limits.contains(step_name());
-  if (finding_ == Finding::due && needs_run() && was_held_up && !is_skipped_)
-    is_skipped_ = !superseding_message(engine_.context().part, rows.transaction, message_, rows.now).empty();
+      message_.attempts > 0 || message_.stuck || limits.contains(step_name()) ||
+      (about.command_key.empty() && (limits.contains(all_steps) || message_.waits_for == WaitsFor::catch_up ||
+                                     message_.waits_for == WaitsFor::provider || message_.waits_for == WaitsFor::time));
+  if (finding_ == Finding::due && needs_run() && was_held_up && !is_skipped_) {
+    const auto later = [&rows] { return later_messages(rows); };
+    is_skipped_ = !superseding_message(engine_.context().part, rows.transaction, message_, later, rows.now).empty();
+  }
   return finding_ == Finding::due;
 }
 

@@ -28,75 +28,58 @@ bool has_timed_out(const Part& part, const Event& command, TimePoint now) {
   return timeout && now > command.recorded_at + *timeout;
 }
 
-/// Whether the saga rules would skip `step` if `other` had run before it.
-bool cancels(const Part& part, const contract::Step& other, const contract::Step& step) {
-  if (other.start == contract::Start::all_of) return false;
-  if (other.name == step.compensated_by) return other.null_safe;
-  if (!other.passes_on || other.emits().size() != 1) return false;
-  const auto event = other.emits().front();
-  const bool refuses = step.kind == v1::PIVOT && step.is_rival_of(other) && part.event_type(event).failure &&
-                       std::ranges::count(step.emits(), event) > 0 && part.rules().decides(event, step);
-  return refuses || std::ranges::count(other.stops, step.name) > 0;
-}
-
-/// The steps that cancel all steps of this event, and whose triggers can be in its stream.
-std::set<const contract::Step*> cancellers_of(const Part& part, const std::string& type, bool is_command) {
-  const auto shares_stream = [&](const std::string& trigger) {
-    return part.event_type(trigger).context == part.event_type(type).context;
-  };
-  std::set<const contract::Step*> found;
-  for (const auto& other : part.declared().steps) {
-    const auto is_cancelled = [&](const PlannedStep* step) { return cancels(part, other, *step->declared); };
+/// The triggers of the compensations that make the step needless.
+std::set<std::string> undoing_events(const Part& part, const contract::Step& step) {
+  std::set<std::string> types;
+  for (const auto& undo : part.declared().steps)
     // An orchestrator that sends any compensation no longer awaits the reply.
-    if (is_command ? part.step(other.name).is_compensation()
-                   : std::ranges::any_of(other.triggers, shares_stream) &&
-                         std::ranges::all_of(part.started_by(type), is_cancelled))
-      found.insert(&other);
-  }
-  return found;
+    if (step.is_commanded ? undo.kind == v1::COMPENSATION
+                          : undo.name == step.compensated_by && undo.null_safe && undo.start != contract::Start::all_of)
+      types.insert(undo.triggers.begin(), undo.triggers.end());
+  return types;
 }
 
-/// False if the cancellation concerns another item, or has already lost against an earlier round.
-bool takes_effect(const Part& part, Transaction& transaction, const contract::Step& step, const Event& trigger,
-                  const Event& cancelled) {
-  const auto scope = Scope::of(trigger.traceparent);
-  if (!Scope::of(cancelled.traceparent).is_within(scope)) return false;
-  SagaFacts::Facts facts;
-  for (const auto& event : events_of_saga(transaction, trigger.saga_id)) {
-    auto fact = part.rules().fact_of(event.type, event.traceparent);
-    if (!fact && part.upcasts(event.type)) return false;  // it may be a decision, and no upcaster runs in a batch
-    if (fact) facts.push_back(std::move(*fact));
-  }
-  return part.rules().judge(step, scope, facts).forbids == history::Rule::none;
+/// After an earlier run of the step, the pivot may have passed. After its compensation, the saga rules decide.
+bool has_history(const Part& part, Transaction& transaction, const contract::Step& step, const std::string& saga_id) {
+  const auto* undo = part.declared().find_step(step.compensated_by);
+  return std::ranges::any_of(events_of_saga(transaction, saga_id), [&](const Event& event) {
+    if (std::ranges::count(step.emits(), event.type) > 0)
+      return step.kind != v1::PIVOT || !part.event_type(event.type).failure;
+    return part.upcasts(event.type) || (undo != nullptr && std::ranges::count(undo->emits(), event.type) > 0);
+  });
+}
+
+bool may_be_skipped(const Part& part, const PlannedStep& step, const std::string& trigger) {
+  // A compensation on another aggregate waits for the outcome of its step.
+  const auto* undo = part.declared().find_step(step.declared->compensated_by);
+  if (step.is_compensation() || (undo != nullptr && !part.rules().distant_steps(*undo).empty())) return false;
+  if (step.declared->is_commanded)
+    return part.event_type(trigger).command_to == part.name() && (part.steps_obey_rules() || step.has_asked_rules);
+  return part.steps_obey_rules() && (!step.cancelled_by.empty() || (undo != nullptr && undo->null_safe));
 }
 
 }  // namespace
 
 std::string superseding_message(const Part& part, Transaction& transaction, const WaitingMessage& message,
-                                TimePoint now) {
-  constexpr std::size_t max_messages = 1000;
+                                const LaterMessages& later, TimePoint now) {
   const auto event = event_of(message);
   const auto& steps = part.started_by(event.type);
-  if (steps.empty() || event.saga_id.empty()) return {};
-  const bool is_command = part.event_type(event.type).command_to == part.name();
-  const auto may_be_skipped = [&](const PlannedStep* step) {
-    // A compensation on another aggregate waits for the outcome of its step.
-    const auto* undo = part.declared().find_step(step->declared->compensated_by);
-    if (undo != nullptr && !part.rules().distant_steps(*undo).empty()) return false;
-    return step->declared->is_commanded == is_command && !step->is_compensation() &&
-           (part.steps_obey_rules() || (is_command && step->has_asked_rules));
-  };
-  if (!std::ranges::all_of(steps, may_be_skipped)) return {};
-  auto newest = is_command && has_timed_out(part, event, now) ? message.message_id : "";
-  if (const auto cancellers = cancellers_of(part, event.type, is_command); !cancellers.empty())
-    for (const auto& row :
-         transaction.pending().following(part.name(), {{message.stream, message.version}}, max_messages)) {
-      const auto later = event_of(row);
-      for (const auto* step : part.started_by(later.type))
-        if (later.saga_id == event.saga_id && cancellers.contains(step->declared) &&
-            (is_command || takes_effect(part, transaction, *step->declared, later, event)))
-          newest = row.message_id;
-    }
+  if (steps.empty() || event.saga_id.empty() ||
+      !std::ranges::all_of(steps, [&](const auto* step) { return may_be_skipped(part, *step, event.type); }))
+    return {};
+  auto newest = has_timed_out(part, event, now) ? message.message_id : "";
+  for (const auto& row : later()) {
+    if (row.stream != message.stream || row.version <= message.version || row.saga_id != event.saga_id) continue;
+    const auto next = event_of(row);
+    const auto is_cancelled = [&](const PlannedStep* step) {
+      if (!step->declared->is_commanded && !Scope::of(event.traceparent).is_within(Scope::of(next.traceparent)))
+        return false;
+      return undoing_events(part, *step->declared).contains(next.type) ||
+             (step->cancelled_by.contains(next.type) &&
+              !has_history(part, transaction, *step->declared, event.saga_id));
+    };
+    if (std::ranges::all_of(steps, is_cancelled)) newest = row.message_id;
+  }
   return newest.empty() || has_standing_call(transaction, event.saga_id, message) ? "" : newest;
 }
 
@@ -114,7 +97,11 @@ void SupersededMessages::release(bool some_are_stuck, bool some_wait_behind) {
   for (const auto& seen : pending) {
     if (seen.attempts == 0 && !seen.stuck) continue;
     const auto transaction = context.store.begin();
-    const auto compensation = superseding_message(context.part, *transaction, seen, context.clock.now());
+    std::vector<WaitingMessage> behind;
+    const auto later = [&]() -> std::span<const WaitingMessage> {
+      return behind = transaction->pending().following(name, {{seen.stream, seen.version}}, max_later_messages);
+    };
+    const auto compensation = superseding_message(context.part, *transaction, seen, later, context.clock.now());
     if (released_.find(seen.message_id + compensation) != nullptr) continue;
     if (compensation.empty() && (!seen.stuck || !is_superseded(*transaction, seen))) continue;
     auto message = transaction->pending().find_waiting(name, seen.message_id);

@@ -5,11 +5,15 @@
 
 namespace quadrille::runtime {
 
+/// Reads pending messages, among which are those behind a given one in its stream.
+using LaterMessages = std::function<std::span<const WaitingMessage>()>;
+inline constexpr std::size_t max_later_messages = 1000;
+
 /// A cancellation cannot overtake a pending message in its own stream, so that message is skipped instead, unless a
 /// call of it stands. Returns the id of the newest such cancellation behind it, or its own if it is an orchestrator's
 /// query that has timed out. Otherwise returns nothing.
 [[nodiscard]] std::string superseding_message(const Part& part, Transaction& transaction, const WaitingMessage& message,
-                                              TimePoint now);
+                                              const LaterMessages& later, TimePoint now);
 
 /// Finds superseded messages, and stuck ones whose steps a rule has come to forbid, as after their saga's timeout.
 /// An operator has nothing to repair there, so each is made due once more. Its steps are then skipped.

@@ -1,5 +1,6 @@
 #include "runtime/steps/part.hpp"
 
+#include "contract/cancelling_events.hpp"
 #include "contract/fingerprint.hpp"
 #include "contract/identity.hpp"
 #include "contract/loops.hpp"
@@ -81,15 +82,25 @@ Part::Part(Participant& participant, const std::map<std::string, std::chrono::mi
                                          " has or_waits, which the older base classes do not support; derive from steps::Name");
   contract::add_implied_open_events(*participant.contract().file(), model_, steps_obey_rules_);
   contract::Model whole_file;
-  const auto depends_on_loops = [](const contract::Step& step) {
-    return contract::may_end_a_loop(step) || (step.kind == v1::PIVOT && !step.open_events.empty());
+  const auto depends_on_others = [this](const contract::Step& step) {
+    return contract::may_end_a_loop(step) || (step.kind == v1::PIVOT && !step.open_events.empty()) ||
+           contract::may_be_cancelled(declared(), step);
   };
-  if (std::ranges::any_of(declared().steps, depends_on_loops))
+  if (std::ranges::any_of(declared().steps, depends_on_others))
     whole_file = contract::read(std::vector{participant.contract().file()}).model;
   rules_ = std::make_unique<history::Rules>(model_, declared(), &whole_file);
   participant.upcasters(upcasters_);
   if (const auto shape = aggregate->shape(); !shape.empty()) snapshot_shape_ = sha256(fingerprint_ + shape);
   plan(timeouts);
+  if (!steps_obey_rules_) return;
+  for (const auto& step : steps_) {
+    step->cancelled_by = contract::cancelling_events(whole_file, *step->declared);
+    step->is_or_triggers_pivot = contract::is_or_triggers_pivot(whole_file, *step->declared);
+  }
+}
+
+bool Part::is_cancelling(const std::string& event_type) const {
+  return std::ranges::any_of(steps_, [&](const auto& step) { return step->cancelled_by.contains(event_type); });
 }
 
 std::vector<StreamName> Part::streams_of(const std::string& key) const {

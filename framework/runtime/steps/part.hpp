@@ -45,6 +45,8 @@ struct PlannedStep {
   std::string correlation;                             ///< contract::correlation_field()
   std::set<std::string> inner_loops;                   ///< contract::inner_loops()
   std::set<std::string> earlier_loops;                 ///< contract::earlier_loops()
+  std::set<std::string> cancelled_by;                  ///< contract::cancelling_events()
+  bool is_or_triggers_pivot = false;                   ///< known only if something cancels it
   bool outside_sagas = false;
   mutable std::atomic<bool> has_warned_of_add = false;
   /// In an older base class: this process has seen the step's signature ask the rules before it runs.
@@ -83,6 +85,8 @@ class Part {
 
   /// The steps an event starts; none where the participant only lets it pass.
   [[nodiscard]] const std::vector<const PlannedStep*>& started_by(const std::string& event_type) const;
+  /// Whether it is among the PlannedStep::cancelled_by of a step.
+  [[nodiscard]] bool is_cancelling(const std::string& event_type) const;
   /// The types of events that start steps.
   [[nodiscard]] std::vector<std::string> heard_types() const;
   /// Whether the type is one of the contexts' that this program was built with, or one that it upcasts.

@@ -24,6 +24,7 @@ struct RecordedRun {
   std::string error_class;
   std::string public_error;  ///< for its span: also without the personal data of its aggregates
   std::string objection;     ///< StepRunner::objection()
+  bool had_nothing_to_undo = false;
   bool already_recorded = false;
   bool effects_known = true;  ///< false: its step record has only the error, and a rerun ignores it
 };

@@ -213,8 +213,11 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
     std::vector<google::protobuf::Message*> events;
     if (!context.nothing_new()) events = part_.events_of(step, *outcome);
     tally_.runs.back()->objection = runner.objection();
+    const auto& ruling = runner.admission().ruling();
+    tally_.runs.back()->had_nothing_to_undo =
+        part_.steps_obey_rules() && ruling.nothing_to_undo && ruling.to_withdraw.empty();
     tally_.runs.back()->is_discarded = runner.is_discarded() || runner.has_undone_all_effects();
-    if (const auto* winner = runner.admission().ruling().because; winner != nullptr && !runner.objection().empty())
+    if (const auto* winner = ruling.because; winner != nullptr && !runner.objection().empty())
       tally_.runs.back()->has_lost_race = winner->step != nullptr && winner->step != step.declared;
     const auto objection = runner.review(events);
     if (objection.empty()) {

@@ -28,6 +28,18 @@ void finish_cancelled(const Engine::Context& context, const RetryPolicy& retry, 
   context.publish(transaction->commit());
 }
 
+FutileWaits futile_waits(const Part& part, const StepLimits& limits) {
+  FutileWaits waits;
+  for (const auto& [name, limit] : limits) {
+    if (name == all_steps || part.step(name).is_or_triggers_pivot) continue;
+    for (const auto& timer : part.declared().steps)
+      if (timer.timeout && timer.passes_on && timer.emits().size() == 1 &&
+          part.step(name).cancelled_by.contains(timer.emits().front()))
+        waits.emplace(timer.name, name);
+  }
+  return waits;
+}
+
 }  // namespace
 
 Sweeper::Sweeper(Engine& engine, Dispatcher& dispatcher, const RetryPolicy& retry, Settings settings)
@@ -109,7 +121,9 @@ void Sweeper::hold_back(std::vector<Deadline>& due) {
   if (!due.empty() && engine_.settings().catches_up) {
     const TimePoint received_until = engine_.environment().backlog.received_until;
     const auto pending = messages_before(due, *store_.begin(), part_.name(), dispatcher_.abilities());
-    std::erase_if(due, [&](const Deadline& timer) { return what_holds(timer, received_until, pending).has_value(); });
+    const auto futile = futile_waits(part_, engine_.settings().step_limits);
+    std::erase_if(
+        due, [&](const Deadline& timer) { return what_holds(timer, received_until, pending, futile).has_value(); });
   }
   held_back_ = found - due.size();
   for (const auto& timer : due) --held[timer.step];

@@ -5,6 +5,15 @@
 #include "runtime/engine/timer_retry.hpp"
 
 namespace quadrille::runtime {
+namespace {
+
+bool cancels_steps(const Part& part, const Deadline& timer) {
+  return !is_withdrawal(timer.step) &&
+         std::ranges::any_of(part.step(timer.step).declared->emits(),
+                             [&](const auto& event) { return part.is_cancelling(event); });
+}
+
+}  // namespace
 
 TimerJob::TimerJob(JobSource& its_source, const Engine::Context& context, const RetryPolicy& retry, Deadline timer)
     : Job(its_source, {.id = timer.id,
@@ -15,7 +24,9 @@ TimerJob::TimerJob(JobSource& its_source, const Engine::Context& context, const 
                                .step = timer.step,
                                .event = timer.causation_id,
                                .trace = trace_id(timer.traceparent)},
-                       .isolate = true}),  // every instance polls it, and only one should run it
+                       .isolate = true,  // every instance polls it, and only one should run it
+                       .cancels = cancels_steps(context.part, timer),
+                       .has_begun = is_withdrawal(timer.step)}),
       context_(context),
       retry_(retry),
       timer_(std::move(timer)) {}

@@ -11,7 +11,8 @@
 namespace quadrille::runtime {
 namespace {
 
-bool goes_before(const WaitingMessage& message, const Deadline& timer, const std::string& aggregate) {
+bool goes_before(const WaitingMessage& message, const Deadline& timer, const std::string& aggregate,
+                 const FutileWaits& futile) {
   if (!message.is_untried()) return false;  // a timeout has to end a saga whose step keeps failing
   if (message.kind == PendingKind::notice)
     return (message.aggregate.empty() || message.aggregate == aggregate) && message.first_failed_at <= timer.due_at;
@@ -21,6 +22,7 @@ bool goes_before(const WaitingMessage& message, const Deadline& timer, const std
     const auto sent_at = from_rfc3339(decoded_header(message.message, "ce-time")).value_or(message.first_failed_at);
     if (sent_at > timer.due_at) return false;
   }
+  if (message.saga_id == timer.saga_id && futile.contains({timer.step, message.step})) return false;
   // A timer that has run may have an open call, for which the message waits. An operator does not wait for a backlog.
   return timer.attempts == 0 && Scope::of(timer.traceparent).operator_reason().empty();
 }
@@ -28,10 +30,10 @@ bool goes_before(const WaitingMessage& message, const Deadline& timer, const std
 }  // namespace
 
 std::optional<TimerHold> what_holds(const Deadline& timer, TimePoint received_until,
-                                    std::span<const WaitingMessage> pending) {
+                                    std::span<const WaitingMessage> pending, const FutileWaits& futile) {
   const auto aggregate = index_key(timer.key);
   for (const auto& message : pending)
-    if (goes_before(message, timer, aggregate)) return TimerHold{&message};
+    if (goes_before(message, timer, aggregate, futile)) return TimerHold{&message};
   return timer.due_at > received_until ? std::optional(TimerHold{}) : std::nullopt;
 }
 

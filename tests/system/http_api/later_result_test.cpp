@@ -199,5 +199,34 @@ TEST_F(LaterResults, RecoveryRestoresTheReferenceOfAnImmediateResult) {
   }
 }
 
+TEST_F(LaterResults, StepThatRunsAgainAfterItsCallGoesBeforeTheBacklog) {
+  constexpr int backlog = 100;
+  settings_.step_limits["Charge"].rate = 1;
+  std::atomic<int> runs = 0;
+  std::atomic<bool> has_backlog = false;
+  garage_.paid = [&](Charged charged, Step& step) {
+    ++runs;
+    EXPECT_TRUE(quadrille::eventually([&] { return has_backlog.load(); }));
+    try {
+      step.query("INSERT INTO orders VALUES (1, 'ada', 0)");
+    } catch (const quadrille::SqlError&) {
+      charged.set_account("known");
+    }
+    return charged;
+  };
+  start(garage_);
+  book("now", "Booked");
+  EXPECT_TRUE(quadrille::eventually([&] { return runs > 0; }));
+  for (int i = 0; i < backlog; ++i) post("/hires", {{"id", std::to_string(i)}});
+  EXPECT_TRUE(reads("SELECT count(*) > 5 FROM quadrille.waiting", "t"));
+  has_backlog = true;
+  EXPECT_TRUE(records("now", "Charged"));
+  stop();
+  EXPECT_GT(runs, 1);
+  EXPECT_LT(std::stoi(as_owner("SELECT count(*) FROM quadrille.events WHERE type = 'hire.Pending' AND position < "
+                               "(SELECT position FROM quadrille.events WHERE type = 'hire.Charged')")),
+            backlog - 10);
+}
+
 }  // namespace
 }  // namespace hire

@@ -234,5 +234,20 @@ TEST_F(LaterResults, ChangesOfAWithdrawalPrecedeTheLateSuccessThatOvertakesIt) {
   EXPECT_EQ(garage_.captures, 2);
 }
 
+TEST_F(LaterResults, CancellationPassesAChargeThatWaitsForItsLimit) {
+  settings_.step_limits["Charge"].rate = 1.0 / 3600;
+  start(garage_);
+  book("first");
+  book("second", "Booked");
+  ASSERT_TRUE(reads("SELECT count(*) FROM quadrille.waiting WHERE key = 'second'", "1"));
+  book("third", "Booked");
+  ASSERT_TRUE(reads("SELECT count(*) FROM quadrille.waiting WHERE key = 'third'", "1"));
+  for (const auto* id : {"second", "third"}) {  // the poller has taken only the first of them
+    const auto response = post("/cancel", {{"id", id}});
+    EXPECT_LT(response.status, 300) << id << response.body;
+  }
+  EXPECT_TRUE(records("third", "Refused"));
+}
+
 }  // namespace
 }  // namespace hire

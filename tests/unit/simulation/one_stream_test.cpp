@@ -52,5 +52,27 @@ TEST(PendingWork, AStepIsSkippedIfItsCompensationIsBehindItInOneStream) {
   EXPECT_EQ(cashier.charges, events["cloakroom.Stored"]);
 }
 
+TEST(PendingWork, AnOrderThatTimedOutDuringAnOutageIsNotChargedInOneStream) {
+  for (const std::string limited : {"Charge", "*", ""}) {
+    Counter counter;
+    Cashier cashier;
+    Role counter_role{counter};
+    Role cashier_role{cashier};
+    if (!limited.empty()) cashier_role.step_limits[limited].concurrency = 1;
+    World world({.catches_up = true});
+    world.add(counter_role, 1);
+    world.add(cashier_role, 1);
+    world.stop(*world.instances().back(), true);
+    RequestHook request;
+    request.set_id("1");
+    const auto saga = world.command(request);
+    world.advance(30s);
+    world.start(*world.instances().back());
+    world.advance(30s);
+    EXPECT_EQ(world.recorded(saga).back().type, "cloakroom.Cancelled");
+    EXPECT_EQ(cashier.charges, 0) << "with a limit on '" << limited << "'";
+  }
+}
+
 }  // namespace
 }  // namespace cloakroom

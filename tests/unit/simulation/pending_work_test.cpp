@@ -239,6 +239,32 @@ TEST(PendingWork, OrdersThatTimeOutInTheBacklogAreNotChargedAndLaterOnesStart) {
   for (int i = 10; i < 20; ++i) EXPECT_EQ(arcade.events["Completed"].count("later-" + std::to_string(i)), 1U) << i;
 }
 
+TEST(PendingWork, OrdersThatTimeOutInTheBacklogAreNotChargedIfRefundsHaveALimitToo) {
+  Roles roles;
+  roles.till.pays_at_once = true;
+  for (const auto* step : {"Charge", "Refund"}) roles.till_role.step_limits[step].rate = 0.45;
+  Arcade arcade(roles, 1);
+  for (int i = 10; i < 40; ++i) arcade.order(std::to_string(i));
+  arcade.run_for(75s, 250ms);
+  EXPECT_EQ(arcade.events["Completed"].size() + arcade.events["Cancelled"].size(), 30U);
+  EXPECT_EQ(roles.till.charges.size(), arcade.events["Completed"].size());
+}
+
+TEST(PendingWork, AWithdrawalDoesNotWaitForTheBacklogOfItsStep) {
+  Roles roles;
+  roles.till_role.step_limits["Charge"].rate = 0.45;
+  Arcade arcade(roles, 1);
+  arcade.order("busy");
+  for (int i = 0; i < 20; ++i) {
+    arcade.run_for(1s, 250ms);
+    arcade.order(std::to_string(i));
+  }
+  EXPECT_EQ(roles.till.withdrawals, 2);
+  arcade.pay("busy");
+  arcade.run_for(5s, 250ms);
+  EXPECT_EQ(roles.till.refunds["busy"].size(), 1U) << "the late payment waits behind the withdrawal";
+}
+
 TEST(PendingWork, AnUnclaimedNoticeInABacklogHoldsNoTimer) {
   Roles roles;
   roles.till_role.step_limits["FinishCharge"].rate = 0.2;

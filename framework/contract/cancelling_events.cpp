@@ -1,0 +1,60 @@
+#include "contract/cancelling_events.hpp"
+
+#include "contract/paths.hpp"
+
+#include <algorithm>
+
+namespace quadrille::contract {
+namespace {
+
+/// The rival has no code, and emits a failure of the pivot in its place.
+bool refuses_for(const Model& model, const Step& rival, const Step& pivot) {
+  const auto events = rival.emits();
+  if (!rival.passes_on || rival.start == Start::all_of || events.size() != 1 || !rival.is_rival_of(pivot)) return false;
+  const auto& refusal = model.events.at(events.front());
+  return refusal.failure && !pivot.leaves_open(refusal) && std::ranges::count(pivot.emits(), refusal.name) > 0;
+}
+
+}  // namespace
+
+bool may_be_cancelled(const Participant& participant, const Step& step) {
+  if (step.triggers.empty() || step.is_commanded) return false;
+  if (step.kind == v1::PIVOT)
+    return std::ranges::any_of(participant.steps, [&](const Step& other) { return other.is_rival_of(step); });
+  const auto* undo = participant.find_step(step.compensated_by);
+  return undo != nullptr && undo->null_safe && step.releases.empty();
+}
+
+std::set<std::string> cancelling_events(const Model& whole_file, const Step& step) {
+  const auto* participant = whole_file.find_participant(step.participant);
+  if (participant == nullptr || !may_be_cancelled(*participant, step)) return {};
+  const Paths all(whole_file, [](const Step&) { return true; });
+  const Paths without_joins(whole_file, [](const Step& other) { return other.start != Start::all_of; });
+  const auto node = Paths::node_of(step);
+  const auto reachable = all.after(all.roots());
+  const auto reachable_without = all.after(all.roots(), {node});
+  const auto* undo = participant->find_step(step.compensated_by);
+  std::set<std::string> events;
+  for (const auto* pivot : all.steps()) {
+    const auto pivot_node = Paths::node_of(*pivot);
+    if (pivot->kind != v1::PIVOT || !reachable.contains(pivot_node) || reachable_without.contains(pivot_node)) continue;
+    for (const auto& rival : whole_file.find_participant(pivot->participant)->steps) {
+      if (!refuses_for(whole_file, rival, *pivot)) continue;
+      const bool is_undone =
+          undo != nullptr && without_joins.after(rival.emits(), {node}).contains(Paths::node_of(*undo));
+      if (is_undone) events.insert(rival.emits().front());
+      if (is_undone || pivot_node == node) events.insert(rival.triggers.begin(), rival.triggers.end());
+    }
+  }
+  return events;
+}
+
+bool is_or_triggers_pivot(const Model& whole_file, const Step& step) {
+  for (const auto& participant : whole_file.participants)
+    for (const auto& other : participant.steps)
+      if (other.kind == v1::PIVOT && std::ranges::find_first_of(other.triggers, step.emits()) != other.triggers.end())
+        return true;
+  return step.kind == v1::PIVOT;
+}
+
+}  // namespace quadrille::contract
