@@ -87,6 +87,7 @@ std::vector<WaitingMessage> MemoryPendingMessages::take_due(std::string_view con
       due.push_back(message);
   }
   std::ranges::stable_sort(due, {}, &WaitingMessage::due_at);
+  std::ranges::stable_partition(due, [](const auto& row) { return row.state == Waiting::retry && row.attempts > 0; });
   std::map<std::string, std::size_t> of_step;
   std::map<std::string, std::size_t> turn;
   for (const auto& message : due) turn[message.message_id] = of_step[message.step]++;

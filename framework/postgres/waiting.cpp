@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <set>
 #include <utility>
 
 namespace quadrille::postgres {
@@ -61,6 +62,20 @@ constexpr const char* due_messages = R"(
   ORDER BY row_number() OVER (PARTITION BY w.step ORDER BY w.due_at, w.category, w.key, w.left_version),
     w.due_at, w.category, w.key
   LIMIT $3::bigint)";
+
+// A retry may have an open call, so it goes before the backlog of its step.
+constexpr const char* due_retries = R"(
+  SELECT * FROM quadrille.waiting w
+  WHERE (w.state = 1 AND w.attempts > 0) IS TRUE AND w.consumer || '' = $1
+    AND w.due_at AT TIME ZONE 'UTC' <= to_timestamp($2::bigint / 1000000.0) AT TIME ZONE 'UTC'
+    AND w.step <> ALL ($5::text[] || $7::text[]) AND w.message_id NOT IN (SELECT unnest($6::text[]))
+    AND (w.kind IN ('item', 'aside') OR (w.left_type = ''
+      AND NOT EXISTS (SELECT FROM quadrille.waiting o
+        WHERE o.consumer || '' = $1 AND o.category = w.category AND o.key = w.key AND o.version < w.version OFFSET 0)
+      AND NOT EXISTS (SELECT FROM quadrille.waiting p
+        WHERE p.consumer || '' = $1 AND (p.left_type <> '') IS TRUE AND (p.left_type = ANY ($4::text[])) IS TRUE
+          AND p.left_category = w.category AND p.left_key = w.key AND p.left_version < w.version OFFSET 0)))
+  ORDER BY w.due_at AT TIME ZONE 'UTC' LIMIT $3::bigint / 2 FOR UPDATE OF w SKIP LOCKED)";
 
 // The index has these two kinds under an empty `item`. The last condition is PassedMessage::holds_up().
 constexpr const char* kept_messages_and_followers = R"(
@@ -148,6 +163,7 @@ constexpr Statement count{"count the pending messages",
 struct PendingQueries {
   using Payloads = PendingQuery::Payloads;
   static constexpr auto reads = Statement::Effect::reads;
+  PendingQuery retries{"take due retries", due_retries, Payloads::first_2_mb};
   PendingQuery due{"take due pending messages", due_messages, Payloads::first_2_mb};
   PendingQuery kept{"take messages kept for this version", kept_messages_and_followers, Payloads::first_2_mb};
   PendingQuery gaps{"take pending messages whose gap has closed", messages_after_closed_gaps, Payloads::first_2_mb};
@@ -210,16 +226,17 @@ std::vector<WaitingMessage> PostgresPendingMessages::take_due(std::string_view c
                                  array_of(skipped.message_ids),
                                  array_of(skipped.steps_unless_kept)};
   const auto& queries = pending_queries();
-  const auto answers =
-      session_.run_all({queries.due.with(parameters), queries.kept.with(parameters), queries.gaps.with(parameters)});
+  const auto answers = session_.run_all({queries.retries.with(parameters), queries.due.with(parameters),
+                                         queries.kept.with(parameters), queries.gaps.with(parameters)});
   std::size_t later_rows = 0;
   for (const auto& rows : answers) later_rows += rows.size();
   std::vector<WaitingMessage> due;
+  std::set<std::string> ids;
   for (const auto& rows : answers) {
     later_rows -= rows.size();
     const auto end = limit - std::min(later_rows, (limit - due.size()) / 2);  // leaves a share to the later kinds
     for (auto& message : to_pending(rows))
-      if (due.size() < end) due.push_back(std::move(message));
+      if (due.size() < end && ids.insert(message.message_id).second) due.push_back(std::move(message));
   }
   return due;
 }

@@ -47,6 +47,27 @@ TEST_P(StoreContract, OffersAMessageAfterAWaitUnlessItSharesItsSagaOrAggregate) 
   EXPECT_EQ(due_without({"e"}), "fg");
 }
 
+TEST_P(StoreContract, OffersARetryOnceAndBeforeAnOlderBacklog) {
+  std::vector<WaitingMessage> messages;
+  for (const std::string id : {"a", "b", "c", "d", "e", "r"})
+    messages.push_back({.message_id = id,
+                        .stream = {"order", id},
+                        .version = 1,
+                        .attempts = id == "r" ? 1U : 0U,
+                        .due_at = now - std::chrono::seconds('z' - id.front()),
+                        .step = "Charge"});
+  commit([&](Transaction& transaction) { transaction.pending().put_waiting("till", messages); });
+  const auto first = [&](std::size_t limit) {
+    return look([&](Transaction& transaction) {
+      std::string ids;
+      for (const auto& message : transaction.pending().take_due("till", now, limit, {})) ids += message.message_id;
+      return ids;
+    });
+  };
+  EXPECT_EQ(first(3), "rab");
+  EXPECT_EQ(first(10), "rabcde");
+}
+
 TEST_P(StoreContract, FindsTheMessagesThatWaitOnlyForTheirFirstRun) {
   std::vector<WaitingMessage> messages;
   const auto add = [&](const std::string& key, std::uint64_t version, Waiting state, std::uint32_t attempts) {

@@ -265,6 +265,18 @@ TEST(PendingWork, AWithdrawalDoesNotWaitForTheBacklogOfItsStep) {
   EXPECT_EQ(roles.till.refunds["busy"].size(), 1U) << "the late payment waits behind the withdrawal";
 }
 
+TEST(PendingWork, AChargeWithAnUnknownResultGoesBeforeTheBacklog) {
+  Roles roles;
+  roles.till.pays_at_once = true;
+  roles.till_role.step_limits["Charge"].rate = 0.45;
+  Arcade arcade(roles, 1);
+  for (int i = 10; i < 30; ++i) arcade.order(std::to_string(i));
+  arcade.run_for(2s, 250ms);
+  roles.till.loses_next_answer = true;
+  arcade.run_for(30s, 250ms);
+  EXPECT_THAT(roles.till.refunds, ::testing::IsEmpty()) << ::testing::PrintToString(roles.till.charges);
+}
+
 TEST(PendingWork, AnUnclaimedNoticeInABacklogHoldsNoTimer) {
   Roles roles;
   roles.till_role.step_limits["FinishCharge"].rate = 0.2;
