@@ -162,7 +162,8 @@ std::string as_text(const Trace& trace, TimePoint now) {
       rows.push_back({"", answer.participant(),
                       "call " + call.key() + (call.pending() ? " has had no answer for " : " has been undecided for ") +
                           terminal::age_text(std::chrono::seconds(seconds_since(call.started_at(), now))) +
-                          (call.pending() ? "; its step is repeated" : "; nothing repeats it, see `quadrille calls`")});
+                          (call.pending() ? "; its step is running or will be repeated"
+                                          : "; nothing repeats it, see `quadrille calls`")});
     for (const auto& call : answer.located().answered_call())
       rows.push_back({"", answer.participant(),
                       "call " + call.key() + " is answered, but step " + call.step() + " has not committed"});
