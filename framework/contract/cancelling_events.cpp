@@ -15,6 +15,17 @@ bool refuses_for(const Model& model, const Step& rival, const Step& pivot) {
   return refusal.failure && !pivot.leaves_open(refusal) && std::ranges::count(pivot.emits(), refusal.name) > 0;
 }
 
+/// Whether the refusal can lead to a completion that does not need `node`, as with a second way to deliver.
+bool may_complete(const Model& model, const Paths& paths, const std::string& refusal, const std::string& node) {
+  std::set avoided{node};
+  for (const auto& [name, event] : model.events)
+    if (event.has_role(v1::SagaRole::END_UNDONE)) avoided.insert(name);  // it may start another saga
+  return std::ranges::any_of(paths.after({refusal}, avoided), [&](const std::string& name) {
+    const auto* event = model.find_event(name);
+    return event != nullptr && event->has_role(v1::SagaRole::END_DONE);
+  });
+}
+
 }  // namespace
 
 bool may_be_cancelled(const Participant& participant, const Step& step) {
@@ -38,11 +49,19 @@ std::set<std::string> cancelling_events(const Model& whole_file, const Step& ste
   for (const auto* pivot : all.steps()) {
     const auto pivot_node = Paths::node_of(*pivot);
     if (pivot->kind != v1::PIVOT || !reachable.contains(pivot_node) || reachable_without.contains(pivot_node)) continue;
-    for (const auto& rival : whole_file.find_participant(pivot->participant)->steps) {
+    const auto& beside_pivot = whole_file.find_participant(pivot->participant)->steps;
+    for (const auto& rival : beside_pivot) {
       if (!refuses_for(whole_file, rival, *pivot)) continue;
-      const bool is_undone =
-          undo != nullptr && without_joins.after(rival.emits(), {node}).contains(Paths::node_of(*undo));
-      if (is_undone) events.insert(rival.emits().front());
+      const auto may_win = [&](const Step& other) {
+        return other.is_rival_of(rival) && other.kind != v1::OBSERVER && other.emits() != rival.emits() &&
+               reachable_without.contains(Paths::node_of(other));
+      };
+      const auto refusal = rival.emits().front();
+      const bool is_undone = undo != nullptr &&
+                             without_joins.after({refusal}, {node}).contains(Paths::node_of(*undo)) &&
+                             !may_complete(whole_file, all, refusal, node);
+      if (is_undone) events.insert(refusal);
+      if (std::ranges::any_of(beside_pivot, may_win)) continue;
       if (is_undone || pivot_node == node) events.insert(rival.triggers.begin(), rival.triggers.end());
     }
   }

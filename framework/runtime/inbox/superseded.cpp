@@ -28,15 +28,24 @@ bool has_timed_out(const Part& part, const Event& command, TimePoint now) {
   return timeout && now > command.recorded_at + *timeout;
 }
 
-/// The triggers of the compensations that make the step needless.
-std::set<std::string> undoing_events(const Part& part, const contract::Step& step) {
-  std::set<std::string> types;
-  for (const auto& undo : part.declared().steps)
-    // An orchestrator that sends any compensation no longer awaits the reply.
-    if (step.is_commanded ? undo.kind == v1::COMPENSATION
-                          : undo.name == step.compensated_by && undo.null_safe && undo.start != contract::Start::all_of)
-      types.insert(undo.triggers.begin(), undo.triggers.end());
-  return types;
+/// Empty for an unreadable event.
+std::string aggregate_of(const Part& part, const PlannedStep& step, const Event& trigger) try {
+  return part.key_for(step, *part.parse(trigger.type, trigger.payload), trigger.stream.key);
+} catch (const Error&) {
+  return {};
+}
+
+/// False if the step concerns another aggregate, or has already lost there, as against an earlier round.
+bool takes_effect(const Part& part, Transaction& transaction, const PlannedStep& step, const Event& trigger,
+                  const std::string& key) {
+  if (key.empty() || aggregate_of(part, step, trigger) != key) return false;
+  SagaFacts::Facts facts;
+  for (const auto& event : events_of_saga(transaction, trigger.saga_id)) {
+    if (event.stream != part.stream_of(key)) continue;
+    if (part.upcasts(event.type)) return false;  // it may be a decision, and no upcaster runs in a batch
+    if (auto fact = part.rules().fact_of(event.type, event.traceparent)) facts.push_back(std::move(*fact));
+  }
+  return part.rules().judge(*step.declared, Scope::of(trigger.traceparent), facts).forbids == history::Rule::none;
 }
 
 /// After an earlier run of the step, the pivot may have passed. After its compensation, the saga rules decide.
@@ -49,12 +58,38 @@ bool has_history(const Part& part, Transaction& transaction, const contract::Ste
   });
 }
 
+/// Whether `later`, which follows the step's trigger in its stream and saga, makes the step needless.
+bool cancels(const Part& part, Transaction& transaction, const Event& later, const PlannedStep& step,
+             const Event& trigger) {
+  const auto& declared = *step.declared;
+  const auto& others = part.started_by(later.type);
+  // An orchestrator that sends any compensation no longer awaits the reply.
+  if (declared.is_commanded) return std::ranges::any_of(others, &PlannedStep::is_compensation);
+  if (!Scope::of(trigger.traceparent).is_within(Scope::of(later.traceparent))) return false;
+  const auto undoes = [&](const PlannedStep* other) {
+    const auto& undo = *other->declared;
+    return undo.name == declared.compensated_by && undo.null_safe && undo.start != contract::Start::all_of;
+  };
+  const auto is_in_vain = [&](const PlannedStep* other) {
+    return (undoes(other) || other->declared->is_rival_of(declared)) &&
+           !takes_effect(part, transaction, *other, later, aggregate_of(part, step, trigger));
+  };
+  return (std::ranges::any_of(others, undoes) ||
+          (step.cancelled_by.contains(later.type) && !has_history(part, transaction, declared, trigger.saga_id))) &&
+         std::ranges::none_of(others, is_in_vain);
+}
+
 bool may_be_skipped(const Part& part, const PlannedStep& step, const std::string& trigger) {
   // A compensation on another aggregate waits for the outcome of its step.
   const auto* undo = part.declared().find_step(step.declared->compensated_by);
   if (step.is_compensation() || (undo != nullptr && !part.rules().distant_steps(*undo).empty())) return false;
   if (step.declared->is_commanded)
     return part.event_type(trigger).command_to == part.name() && (part.steps_obey_rules() || step.has_asked_rules);
+  // The code of a compensation may rely on finding all of its steps done.
+  const auto shares_undo = [&](const contract::Step& other) {
+    return &other != step.declared && other.compensated_by == undo->name && other.finishes.empty();
+  };
+  if (undo != nullptr && !undo->passes_on && std::ranges::any_of(part.declared().steps, shares_undo)) return false;
   return part.steps_obey_rules() && (!step.cancelled_by.empty() || (undo != nullptr && undo->null_safe));
 }
 
@@ -71,13 +106,7 @@ std::string superseding_message(const Part& part, Transaction& transaction, cons
   for (const auto& row : later()) {
     if (row.stream != message.stream || row.version <= message.version || row.saga_id != event.saga_id) continue;
     const auto next = event_of(row);
-    const auto is_cancelled = [&](const PlannedStep* step) {
-      if (!step->declared->is_commanded && !Scope::of(event.traceparent).is_within(Scope::of(next.traceparent)))
-        return false;
-      return undoing_events(part, *step->declared).contains(next.type) ||
-             (step->cancelled_by.contains(next.type) &&
-              !has_history(part, transaction, *step->declared, event.saga_id));
-    };
+    const auto is_cancelled = [&](const PlannedStep* step) { return cancels(part, transaction, next, *step, event); };
     if (std::ranges::all_of(steps, is_cancelled)) newest = row.message_id;
   }
   return newest.empty() || has_standing_call(transaction, event.saga_id, message) ? "" : newest;

@@ -7,5 +7,10 @@ quadrille_library(simulation
 quadrille_tests(simulation_tests IN simulation_test
   SOURCES simulation_test.cpp explorer_test.cpp explorer.cpp
   DEPS ${quadrille_allocator} quadrille::coverage quadrille::simulation)
-quadrille_contract(concert_contract PROTOS arcade.proto cloakroom.proto concert.proto ferry.proto laundry.proto turnstile.proto)
-quadrille_tests(shared_stream_tests IN simulation_test SOURCES failing_pivot_test.cpp pending_work_test.cpp one_stream_test.cpp queued_order_test.cpp shared_stream_test.cpp DEPS concert_contract quadrille::testing)
+quadrille_contract(concert_contract
+  PROTOS arcade.proto bakery.proto cloakroom.proto concert.proto courier.proto diner.proto ferry.proto hotel.proto laundry.proto
+         taxi.proto turnstile.proto)
+quadrille_tests(shared_stream_tests IN simulation_test
+  SOURCES failing_pivot_test.cpp needed_step_test.cpp pending_work_test.cpp one_stream_test.cpp queued_order_test.cpp
+          shared_stream_test.cpp
+  DEPS concert_contract quadrille::testing)
