@@ -15,15 +15,10 @@ bool refuses_for(const Model& model, const Step& rival, const Step& pivot) {
   return refusal.failure && !pivot.leaves_open(refusal) && std::ranges::count(pivot.emits(), refusal.name) > 0;
 }
 
-/// Whether the refusal can lead to a completion that does not need `node`, as with a second way to deliver.
-bool may_complete(const Model& model, const Paths& paths, const std::string& refusal, const std::string& node) {
-  std::set avoided{node};
-  for (const auto& [name, event] : model.events)
-    if (event.has_role(v1::SagaRole::END_UNDONE)) avoided.insert(name);  // it may start another saga
-  return std::ranges::any_of(paths.after({refusal}, avoided), [&](const std::string& name) {
-    const auto* event = model.find_event(name);
-    return event != nullptr && event->has_role(v1::SagaRole::END_DONE);
-  });
+/// A compensation that waits for nothing, and has only one outcome.
+bool always_follows(const Step& step) {
+  return step.null_safe && step.start != Start::all_of && step.emits().size() == 1 &&
+         std::ranges::none_of(step.outcomes, [](const auto& group) { return group.may_be_nothing || group.repeated; });
 }
 
 }  // namespace
@@ -40,7 +35,7 @@ std::set<std::string> cancelling_events(const Model& whole_file, const Step& ste
   const auto* participant = whole_file.find_participant(step.participant);
   if (participant == nullptr || !may_be_cancelled(*participant, step)) return {};
   const Paths all(whole_file, [](const Step&) { return true; });
-  const Paths without_joins(whole_file, [](const Step& other) { return other.start != Start::all_of; });
+  const Paths certain(whole_file, always_follows);
   const auto node = Paths::node_of(step);
   const auto reachable = all.after(all.roots());
   const auto reachable_without = all.after(all.roots(), {node});
@@ -57,9 +52,7 @@ std::set<std::string> cancelling_events(const Model& whole_file, const Step& ste
                reachable_without.contains(Paths::node_of(other));
       };
       const auto refusal = rival.emits().front();
-      const bool is_undone = undo != nullptr &&
-                             without_joins.after({refusal}, {node}).contains(Paths::node_of(*undo)) &&
-                             !may_complete(whole_file, all, refusal, node);
+      const bool is_undone = undo != nullptr && certain.after({refusal}).contains(Paths::node_of(*undo));
       if (is_undone) events.insert(refusal);
       if (std::ranges::any_of(beside_pivot, may_win)) continue;
       if (is_undone || pivot_node == node) events.insert(rival.triggers.begin(), rival.triggers.end());

@@ -1,7 +1,8 @@
-#include <set>
 #pragma once
 
 #include "ports/store.hpp"
+
+#include <set>
 
 namespace quadrille::runtime {
 

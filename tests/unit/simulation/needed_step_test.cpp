@@ -1,7 +1,9 @@
 // Pending steps that must run, although a message behind them looks like their cancellation.
 #include "bakery.steps.hpp"
+#include "contract/cancelling_events.hpp"
 #include "courier.steps.hpp"
 #include "diner.steps.hpp"
+#include "ferry.steps.hpp"
 #include "hotel.steps.hpp"
 #include "taxi.steps.hpp"
 #include "testing/world.hpp"
@@ -61,6 +63,21 @@ TEST(NeededStep, RunsIfTheSagaCanCompleteAfterItsTimeout) {
   } depot;
   EXPECT_THAT(cashier.play<courier::OrderParcel>(shop, cashier, depot),
               ::testing::IsSupersetOf({"courier.Completed", "courier.Charged"}));
+}
+
+TEST(NeededStep, HasNoCancellationWhoseWayToTheCompensationCanBranchOrWait) {
+  namespace contract = quadrille::contract;
+  auto couriers = contract::read(std::vector{courier::Ordered::descriptor()->file()}).model;
+  couriers.events.at("courier.Completed").roles.clear();  // as if another file had the completion
+  EXPECT_THAT(contract::cancelling_events(couriers, *couriers.find_participant("cashier")->find_step("Charge")),
+              ::testing::IsEmpty());
+
+  auto ferries = contract::read(std::vector{ferry::Ordered::descriptor()->file()}).model;
+  const auto& charge = *ferries.find_participant("office")->find_step("Charge");
+  EXPECT_THAT(contract::cancelling_events(ferries, charge), Contains("ferry.Refused"));
+  for (auto& participant : ferries.participants)
+    for (auto& step : participant.steps) step.null_safe &= step.name != "Free";
+  EXPECT_THAT(contract::cancelling_events(ferries, charge), ::testing::IsEmpty());
 }
 
 TEST(NeededStep, RunsIfTheTimeoutCanLoseToAnotherStepThanThePivot) {
