@@ -27,7 +27,7 @@ quadrille_tests(tool_tests IN tools_test
   SOURCES saga/act_test.cpp saga/tracker_client_test.cpp replay/progress_test.cpp replay/timeline_test.cpp
           scaffold/scaffold_test.cpp terminal/table_test.cpp embedded/free_port_test.cpp temporary/temporary_path_test.cpp
           evolution/evolution_test.cpp inspect/inspect_test.cpp archive/archive_test.cpp republish/republish_test.cpp
-          saga/where_test.cpp
+          saga/status_test.cpp saga/where_test.cpp
   DEPS quadrille::admin quadrille::api quadrille::archive quadrille::checker quadrille::embedded quadrille::evolution quadrille::http
        quadrille::inspect quadrille::jetstream quadrille::postgres quadrille::replay quadrille::republish quadrille::saga
        quadrille::scaffold quadrille::telemetry quadrille::terminal shop_contracts QuadrilleDep::zstd nlohmann_json::nlohmann_json)

@@ -85,6 +85,12 @@ std::vector<std::string> hints_of(const std::vector<Health>& all) {
   std::vector<std::string> hints;
   for (const auto& health : all) {
     if (health.is_external) continue;
+    std::uint64_t backlog = 0;
+    for (const auto& count : health.database.waiting())
+      if (count.state() == control::v1::BEHIND) backlog += count.messages();
+    if (backlog > 0)
+      hints.push_back(health.participant + " has " + std::to_string(backlog) +
+                      " message(s) waiting for a step limit or for earlier work on their keys");
     std::size_t partitions = 0;
     for (const auto& consumer : health.consumers)
       partitions = std::max<std::size_t>(partitions, partition_of_consumer(consumer.name) + 1);
