@@ -147,6 +147,7 @@ async function printCounts() {
   for (const status of cancellations.values()) count(`cancellations answered with ${status}`);
   const late = await shop.sql('payment', "SELECT count(*) FROM quadrille.events WHERE type = 'card.LateChargeUndone'");
   counts.set('payments refunded after the end of their order', Number(late));
+  counts.set('ms that a connection has waited for the provider at most', provider.longestDelayMs);
   for (const name of [...counts.keys()].sort()) console.log(`${String(counts.get(name)).padStart(6)}  ${name}`);
 }
 

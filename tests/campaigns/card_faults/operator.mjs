@@ -62,7 +62,7 @@ export class Operator {
     const listing = (await this.list()) ?? {calls: [], parked: []};
     const [calls, parked] = [listing.calls.filter((call) => !call.answered), listing.parked];
     for (const call of calls)
-      if (this.#isDue(call.aggregate, Date.now() - Date.parse(call.started_at) - resendWindowMs - marginMs)) await this.#settle(call);
+      if (this.#isDue(call.aggregate, this.#provider.readUntil - Date.parse(call.started_at) - resendWindowMs - marginMs)) await this.#settle(call);
     const undecided = new Set(calls.map((call) => call.aggregate));
     for (const message of parked)
       if (!undecided.has(message.key) && this.#isDue(message.key, message.age_seconds * 1000)) await this.#retry(message);

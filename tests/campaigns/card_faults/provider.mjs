@@ -1,7 +1,7 @@
 // A card provider with the faults of real ones. It applies every request under a key that it does not know, also a
 // second charge or refund, so that the audit sees them.
 import {once} from 'node:events';
-import {createServer} from 'node:http';
+import {createServer, get} from 'node:http';
 import {text} from 'node:stream/consumers';
 import {setTimeout as sleep} from 'node:timers/promises';
 
@@ -31,6 +31,10 @@ export class FaultyProvider {
   #throttled = new Map();
   /** @type {Promise<void>[]} the notices that precede the next answer */
   #early = [];
+  /** The longest time that a new connection has waited to be read. */
+  longestDelayMs = 0;
+  /** Every request that was sent before this time has been read. Keys expire by this clock. */
+  readUntil = Date.now();
   #orders;
   #webhooks;
   #server = createServer((request, response) => this.#serve(request, response));
@@ -47,7 +51,25 @@ export class FaultyProvider {
   /** @returns {Promise<string>} its URL */
   async listen() {
     await once(this.#server.listen(0, '127.0.0.1'), 'listening');
-    return `http://127.0.0.1:${this.#server.address().port}`;
+    const url = `http://127.0.0.1:${this.#server.address().port}`;
+    void this.#followQueue(url);
+    return url;
+  }
+
+  /**
+   * A busy process accepts connections so late that a resend within its window could find its key forgotten. A request
+   * on a new connection shows how far the server has got.
+   * @param {string} url
+   */
+  async #followQueue(url) {
+    for (; this.#server.listening; await sleep(500, null, {ref: false})) {
+      const sentAt = Date.now();
+      const [response] = await once(get(url, {agent: false}), 'response').catch(() => []);
+      if (!response) continue;
+      response.resume();
+      this.readUntil = sentAt;
+      this.longestDelayMs = Math.max(this.longestDelayMs, Date.now() - sentAt);
+    }
   }
 
   close() {
@@ -57,7 +79,7 @@ export class FaultyProvider {
 
   /** @param {string} key */
   hasForgotten(key) {
-    return (this.#keys.get(key)?.until ?? Infinity) <= Date.now();
+    return (this.#keys.get(key)?.until ?? Infinity) <= this.readUntil;
   }
 
   /**
@@ -65,6 +87,7 @@ export class FaultyProvider {
    * @param {import('node:http').ServerResponse} response
    */
   async #serve(request, response) {
+    if (request.method === 'GET') return void response.end();
     const withdrawn = request.url.match(/^\/charges\/(.+)\/cancel$/)?.[1];
     const parse = (sent) => (withdrawn ? {charge: withdrawn} : JSON.parse(sent));
     const body = await text(request).then(parse).catch(() => null); // the client may have been killed
