@@ -133,15 +133,19 @@ class Planner {
     }
   }
 
-  /// A resent command, or a trigger with its compensation behind it, starts no step, so it leaves no record.
+  /// A resent command, or a trigger with its cancellation behind it, starts no step, so it leaves no record.
   [[nodiscard]] bool was_skipped_in_queue(const runtime::PlannedStep& step, const Event& event) const {
     const auto& header = case_.header();
     const auto is_own = [&](const auto& record) { return record.participant() == part_.name(); };
     const auto is_its_run = [&](const auto& record) { return is_own(record) && record.cause_id() == event.id; };
     const auto* undo = part_.declared().find_step(step.declared->compensated_by);
     const auto undoes = [&](const auto& record) { return is_own(record) && record.step() == undo->name; };
+    const auto cancels = [&](const auto& entry) {
+      const Event& later = entry.second;
+      return later.stream == event.stream && later.version > event.version && step.cancelled_by.contains(later.type);
+    };
     const bool may_be_skipped =
-        !part_.event_type(event.type).command_to.empty() ||
+        !part_.event_type(event.type).command_to.empty() || std::ranges::any_of(events_, cancels) ||
         (undo != nullptr && undo->null_safe && std::ranges::any_of(header.step_record(), undoes));
     return may_be_skipped && header.ended() && !header.has_variation() && !carried_.contains(event.id) &&
            std::ranges::any_of(header.step_record(), is_own) && std::ranges::none_of(header.step_record(), is_its_run);
