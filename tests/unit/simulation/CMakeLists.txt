@@ -13,4 +13,4 @@ quadrille_contract(concert_contract
 quadrille_tests(shared_stream_tests IN simulation_test
   SOURCES failing_pivot_test.cpp needed_step_test.cpp pending_work_test.cpp one_stream_test.cpp queued_order_test.cpp
           shared_stream_test.cpp
-  DEPS concert_contract quadrille::testing)
+  DEPS concert_contract quadrille::rerun quadrille::testing)
