@@ -2,6 +2,7 @@
 #include "broker_contract.hpp"
 
 #include "core/subject.hpp"
+#include "jetstream/translate.hpp"
 #include "quadrille/error.hpp"
 
 namespace quadrille {
@@ -139,6 +140,16 @@ TEST_P(BrokerContract, LetsAnotherHaveAtOnceWhatIsGivenBackOrNoLongerRead) {
   EXPECT_EQ(got, all);
 }
 
+TEST_P(BrokerContract, LetsAnotherHaveWhatArrivesForAConsumerThatWasGivenUp) {
+  ensure({consumer("a", "evt.1.>"), consumer("b", "evt.2.>")});
+  const auto one = listening({"a", "b"});
+  publish({message("evt.1.order.order.E", "first")});
+  one->ack(receive(*one, 1));
+  one->listen({"b"});  // its request for further messages of `a` stays open
+  publish({message("evt.1.order.order.E", "second")});
+  EXPECT_EQ(payloads(receive(*listening({"a"}), 1)), std::vector<std::string>{"second"});
+}
+
 TEST_P(BrokerContract, StartsANewConsumerWithNewMessagesUnlessItWantsAll) {
   ensure({});
   publish({message("evt.1.order.order.E", "before")});
@@ -234,6 +245,13 @@ TEST_P(BrokerContract, AcceptsATopologyThatIsThereAndSaysWhatDiffers) {
 TEST_P(BrokerContract, SaysHowMuchAMessageMayHold) {
   EXPECT_EQ(broker().max_message_bytes(), 1U << 20);
   EXPECT_TRUE(broker().connected());
+}
+
+TEST(JetStreamAnswers, ADuplicateIsStoredOnlyOnceItHasASequence) {
+  EXPECT_EQ(jetstream::meaning_of(NATS_OK, 0, false, 7), Published::stored);
+  EXPECT_EQ(jetstream::meaning_of(NATS_OK, 0, true, 7), Published::stored);
+  EXPECT_EQ(jetstream::meaning_of(NATS_OK, 0, true, 0), Published::unknown);
+  EXPECT_EQ(jetstream::meaning_of(NATS_TIMEOUT, 0, false, 0), Published::unknown);
 }
 
 INSTANTIATE_TEST_SUITE_P(Brokers, BrokerContract, every_broker(), name_of_kind);

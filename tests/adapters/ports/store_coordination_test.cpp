@@ -304,6 +304,7 @@ TEST_P(StoreContract, GivesALeaseToOneOwnerAndANewEpochToTheNext) {
   EXPECT_GT(second[0].epoch, first[0].epoch);
   EXPECT_FALSE(verify(first, "one"));
   EXPECT_TRUE(verify(second, "two"));
+  EXPECT_FALSE(verify({first[0], second[1]}, "two")) << "one of them is from an earlier epoch";
 }
 
 TEST_P(StoreContract, GivesNoMoreLeasesThanWantedAndTheOwnersOwnFirst) {

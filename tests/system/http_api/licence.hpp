@@ -9,6 +9,7 @@ namespace licence {
 
 struct Sales : steps::Sales {
   RequestResult request(const Bought& bought, Step&) override {
+    if (bought.account() == "slow") throw quadrille::RetryAfter(std::chrono::hours(1), "the account is being checked");
     if (bought.at_once()) return Paid{};
     Requested requested;
     requested.set_payment("pay_" + bought.sale_id());

@@ -171,6 +171,14 @@ TEST_F(Notices, UnclaimedOnesAreCountedAndDropped) {
   EXPECT_TRUE(stores(0));
 }
 
+TEST_F(Notices, OneOfAKnownSaleIsParkedIfItsWaitDoesNotOpen) {
+  start();
+  ASSERT_EQ(post("/sales", R"({"sale_id": "1", "account": "slow"})").status, 201);
+  EXPECT_EQ(deliver("/brief", R"([{"sale_id": "1"}])").status, 200);
+  ASSERT_TRUE(stores(1, "state = 4"));
+  EXPECT_THAT(stored().at(0).reason, HasSubstr("its wait has not opened in time"));
+}
+
 TEST_F(Notices, FailingStepIsRetriedThenParkedWithoutPersonalData) {
   settings_.max_attempts = 2;
   settings_.first_retry = std::chrono::milliseconds(1);

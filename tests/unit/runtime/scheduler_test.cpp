@@ -141,6 +141,14 @@ TEST(Scheduler, AwaitedJobPassesAnAttemptThatWasRolledBack) {
   EXPECT_EQ(scheduler.take({100}, {}), std::vector{jobs[2]});
 }
 
+TEST(StepProfiles, KeepTheLowerOfARateAndTheShareOfATotalRate) {
+  StepProfiles profiles({{"Charge", {.rate = 10, .total_rate = 40}}}, {});
+  profiles.share_rate("Charge", 1);
+  EXPECT_EQ(profiles.rate_of("Charge"), 10);
+  profiles.share_rate("Charge", 0.125);
+  EXPECT_EQ(profiles.rate_of("Charge"), 5);
+}
+
 TEST(Scheduler, EventsWithoutAStepWaitBrieflyForAnotherJobOrAFullBatch) {
   StepProfiles profiles({}, {.trial_runs = 0});
   const auto with_jobs = [&](int count) {

@@ -9,8 +9,8 @@ quadrille_tests(simulation_tests IN simulation_test
   DEPS ${quadrille_allocator} quadrille::coverage quadrille::simulation)
 quadrille_contract(concert_contract
   PROTOS arcade.proto bakery.proto cloakroom.proto concert.proto courier.proto diner.proto ferry.proto hotel.proto laundry.proto
-         taxi.proto turnstile.proto)
+         party.proto taxi.proto turnstile.proto)
 quadrille_tests(shared_stream_tests IN simulation_test
-  SOURCES failing_pivot_test.cpp needed_step_test.cpp pending_work_test.cpp one_stream_test.cpp queued_order_test.cpp
-          shared_stream_test.cpp
+  SOURCES failing_pivot_test.cpp item_timer_test.cpp needed_step_test.cpp pending_work_test.cpp one_stream_test.cpp
+          queued_order_test.cpp shared_stream_test.cpp stream_order_test.cpp
   DEPS concert_contract quadrille::rerun quadrille::testing)
