@@ -36,7 +36,7 @@ inline bool has_token(const quadrille::Webhook::Request& request) {
 
 struct Checkout : steps::Checkout {
   void routes(quadrille::Edge& edge) const override {
-    edge.webhook<ConfirmPayment>("/paid", "Confirm", {.id = "id", .data = "data", .verify = has_token});
+    edge.notice<ConfirmPayment>("/paid", "Confirm", {.id = "id", .data = "data", .verify = has_token});
   }
 };
 
