@@ -133,7 +133,8 @@ TEST(ApiReference, ListsEachPublicFunction) {
                                                    {"Scenario", "testing.hpp"},
                                                    {"Choreography", "testing/choreography.hpp"},
                                                    {"FakeProvider", "testing/provider.hpp"},
-                                                   {"Database", "testing/database.hpp"}};
+                                                   {"Database", "testing/database.hpp"},
+                                                   {"StepAnswers", "testing/replayed.hpp"}};
   const auto matches = [](const std::string& text, const std::string& first, const char* last, const char* pattern) {
     const auto rest = text.substr(text.find(first)).substr(first.size());
     const auto part = rest.substr(0, rest.find(last));
