@@ -1,7 +1,9 @@
 #include "runtime/timers/timer_rule.hpp"
 
 #include "core/scope.hpp"
+#include "memory/memory_store.hpp"
 #include "runtime/commands/notice_health.hpp"
+#include "runtime/steps/exports.hpp"
 
 #include <gmock/gmock.h>
 
@@ -50,6 +52,25 @@ TEST(TimerRule, ATimerWaitsOnlyForMessagesThatCameInTimeAndHaveNotHadTheirTurn) 
     EXPECT_EQ(hold.value_or(TimerHold{}).message, holds ? &message : nullptr) << name;
     EXPECT_TRUE(what_holds(timer, due - std::chrono::seconds(1), {})) << "the broker may hold an earlier message";
   }
+}
+
+// Within one instance, the scheduler also keeps a timer behind a notice that is queued on its key.
+TEST(TimerRule, ATimerFindsTheStoredNoticesAndMessagesOfItsAggregate) {
+  const SystemClock clock;
+  memory::MemoryStore store(clock);
+  const auto transaction = store.begin();
+  const auto put = [&](const std::string& queue, const std::string& id, PendingKind kind, const std::string& key) {
+    const WaitingMessage message{.message_id = id, .stream = {id, key}, .kind = kind, .aggregate = key};
+    transaction->pending().put_waiting(queue, std::span(&message, 1));
+  };
+  put("till", "event", PendingKind::event, "key");
+  put(notice_queue("till"), "notice", PendingKind::notice, "key");
+  put(notice_queue("till"), "another's notice", PendingKind::notice, "other");
+  const Deadline timer{.key = "key", .saga_id = "own"};
+  std::vector<std::string> found;
+  for (const auto& message : messages_before(std::span(&timer, 1), *transaction, "till", {}))
+    found.push_back(message.message_id);
+  EXPECT_THAT(found, ::testing::UnorderedElementsAre("event", "notice"));
 }
 
 TEST(WebhookHealth, ReportsEachCauseUntilItIsOver) {
