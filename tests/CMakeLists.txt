@@ -43,13 +43,12 @@ quadrille_test_program(system_test LABEL integration TIMEOUT 400
 quadrille_test_program(browser_test LABEL browser TIMEOUT 700 RUNS ${shop} installable shop-payment-planted)
 quadrille_test_program(chaos_test LABEL chaos TIMEOUT 400 RUNS ${shop} bookkeeper quadrille skewed-clock)
 # Each of these has its own variant of a contract, and one program can hold only one variant.
-quadrille_test_program(conducted_beside_test LABEL unit TIMEOUT 60)
-quadrille_test_program(conducted_pivot_test LABEL unit TIMEOUT 60)
+quadrille_test_program(conducted_beside_test LABEL full TIMEOUT 60)
+quadrille_test_program(conducted_pivot_test LABEL full TIMEOUT 60)
 
 # What tools/test builds without --all: the programs of the labels unit, unit_runtime, contract and readme.
 add_custom_target(quick-tests)
-add_dependencies(quick-tests conducted_beside_test conducted_pivot_test ports_test purchase quadrille runtime_test simulation_test
-  tools_test unit_test with-shared-servers)
+add_dependencies(quick-tests ports_test purchase quadrille runtime_test simulation_test tools_test unit_test with-shared-servers)
 set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_SOURCE_DIR}/weights.cmake)
 
 add_subdirectory(unit)

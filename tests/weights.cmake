@@ -30,8 +30,11 @@ weigh(1 160 ClockSetBack Explorer)
 set(full
   # Slow tests of the shop and the older forms.
   Explorer.TakesEveryWay Explorer.FindsEachBrokenPromise ShortSteps.OlderCard CallExplorer.FindsThePlainRecipe
+  Each/BrokenPromise Fuzz.TheSameSeed Fuzz.WhatTheFramework Fuzz.TheSmallestCase Fuzz.AVariation CourseOfASaga ShopChoreography
   # Slow tests of frozen features.
-  ConductedShopThatDies RandomOrchestrations RandomVerdicts.AgreeOnOrchestrations LogTailing RelaySwitch
+  ConductedCase ConductedShopInDisorder ConductedShopThatDies RandomOrchestrations RandomVerdicts.AgreeOnOrchestrations LogTailing RelaySwitch
+  # It explores 500 runs.
+  PendingCharge.ANoticeWaitsForAWithdrawal
   # The first waits for a periodic count, and the second needs a validator that only --all installs.
   Notices.FullStorage Notices.TheirStepsGetNoOpenRoute)
 list(JOIN full "|" pattern)

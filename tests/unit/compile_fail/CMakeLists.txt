@@ -60,6 +60,11 @@ compile_with(relayed_amount unsound_designs "remove or rename that field of Refu
 compile_with(voucher_first unsound_designs "make Refunded the first" -DUNSOUND=opt::steps::Payment)
 compile_with(unfilled_data unsound_designs "nothing fills Basket.cents.*rename Buy.amount to cents" -DUNFILLED)
 
+# These concern the older classes and orchestration, and run only with tools/test --all.
+foreach(name missing_step undeclared_event missing_apply publish older_forms_warn_on_request older_forms_are_silent unfilled_data)
+  set_tests_properties(CompileFail.${name} PROPERTIES LABELS full)
+endforeach()
+
 # Each public header compiles alone, with nothing but what services may see.
 foreach(header edge error from generated history orchestrator outside participant quadrille rerun result routes run step step_hooks testing)
   file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/alone_${header}.cpp CONTENT "#include \"quadrille/${header}.hpp\"\n")
