@@ -174,7 +174,7 @@ void Scope::read_marks(std::string_view list) {
 
 bool Scope::is_within(const Scope& other) const {
   for (const auto& item : other.segments_) {
-    if (!item.is_item() || item.value.number == 0) continue;
+    if (!item.is_numbered_item()) continue;
     const auto own = std::ranges::find(segments_, item.id, &Segment::id);
     if (own == segments_.end() || own->value.number != item.value.number) return false;
   }
@@ -183,10 +183,10 @@ bool Scope::is_within(const Scope& other) const {
 
 bool Scope::excludes(const Scope& other) const {
   for (const auto& own : segments_)
-    for (const auto& item : other.segments_)
-      if (own.is_item() && own.id == item.id && own.value.number > 0 && item.value.number > 0 &&
-          own.value.number != item.value.number)
-        return true;
+    for (const auto& theirs : other.segments_) {
+      const bool are_of_one_fan_out = own.is_numbered_item() && theirs.is_numbered_item() && own.id == theirs.id;
+      if (are_of_one_fan_out && own.value.number != theirs.value.number) return true;
+    }
   return false;
 }
 
@@ -212,7 +212,7 @@ std::optional<Scope::Item> Scope::item() const {
 std::string Scope::item_text() const {
   std::string text;
   for (const auto& segment : segments_)
-    if (segment.is_item() && segment.value.number > 0) text = segment.text();
+    if (segment.is_numbered_item()) text = segment.text();
   return text;
 }
 

@@ -76,6 +76,8 @@ class Scope {
     bool of_command = false;
 
     [[nodiscard]] bool is_item() const { return id.front() == 'i'; }
+    /// False for the events that accompany a fan-out, which belong to none of its items.
+    [[nodiscard]] bool is_numbered_item() const { return is_item() && value.number > 0; }
     [[nodiscard]] std::string text() const;
   };
   struct Mark {

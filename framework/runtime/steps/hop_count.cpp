@@ -72,9 +72,9 @@ class HopDiscount {
 
 }  // namespace
 
-void check_hop_limit(const Cause& cause, std::uint32_t max_hops) {
+void check_hop_limit(const Cause& cause, const Scope& scope, std::uint32_t max_hops) {
   if (cause.hops < max_hops) return;
-  const auto hops = HopDiscount(Scope::of(cause.traceparent).hop_discount()).counted(cause.hops);
+  const auto hops = HopDiscount(scope.hop_discount()).counted(cause.hops);
   if (hops < max_hops) return;
   throw Error(Disposition::park,
               "saga " + cause.saga_id + " has made " + std::to_string(hops) +
@@ -83,16 +83,16 @@ void check_hop_limit(const Cause& cause, std::uint32_t max_hops) {
               ReasonClass::contract);
 }
 
-Scope with_round_discounted(const PlannedStep& step, const Cause& cause, Scope scope) {
+Scope with_round_discounted(const PlannedStep& step, std::uint32_t hops, const Scope& before, Scope scope) {
   const auto& bound = step.declared->bound;
   if (!bound || bound->max == 0 || step.arms_what_it_chooses) return scope;
   const auto loop = contract::loop_name(*step.declared);
   const auto id = Scope::mark_id(loop);
   HopDiscount discount(scope.hop_discount());
-  if (Scope::of(cause.traceparent).rounds(loop) == 0)
-    discount.enter(id, cause.hops);
+  if (before.rounds(loop) == 0)
+    discount.enter(id, hops);
   else
-    discount.repeat(id, cause.hops);
+    discount.repeat(id, hops);
   const bool has_taken_exit = scope.rounds(loop) == 0;
   if (has_taken_exit) discount.leave(id);
   scope.set_hop_discount(discount.text());

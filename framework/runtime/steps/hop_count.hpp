@@ -9,10 +9,11 @@
 namespace quadrille::runtime {
 
 /// Throws Error(park) if the hops that count have reached the limit.
-void check_hop_limit(const Cause& cause, std::uint32_t max_hops);
+void check_hop_limit(const Cause& cause, const Scope& scope, std::uint32_t max_hops);
 
-/// `scope` is that of the step's events. If the step bounds a loop, the result takes the round that has led back to it
-/// out of the count.
-[[nodiscard]] Scope with_round_discounted(const PlannedStep& step, const Cause& cause, Scope scope);
+/// `hops` and `before` belong to the step's cause, and `scope` to its events. If the step bounds a loop, the result
+/// takes the round that has led back to it out of the count.
+[[nodiscard]] Scope with_round_discounted(const PlannedStep& step, std::uint32_t hops, const Scope& before,
+                                          Scope scope);
 
 }  // namespace quadrille::runtime

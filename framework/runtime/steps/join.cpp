@@ -45,14 +45,15 @@ void bind_gather(const contract::Step& step, SagaRecords& sagas, const Cause& ca
 
 }  // namespace
 
-const google::protobuf::Message* Join::arrive(const google::protobuf::Message& trigger, Cause& cause) {
+const google::protobuf::Message* Join::arrive(const google::protobuf::Message& trigger, Cause& cause,
+                                              Scope& cause_scope) {
   const auto& step = *step_.declared;
   // An orchestrator's state machine does its own joining.
   if (step.start != contract::Start::all_of || cause.joined || step_.arms_what_it_chooses) return &trigger;
 
   // A gather joins all items of a fan-out, and so leaves their scope. Any other join takes place within one item.
   const bool gathers = !step.gathers.empty();
-  auto scope = Scope::of(cause.traceparent);
+  auto scope = cause_scope;
   const auto item = scope.item();
   const auto single_events = step.triggers.size() - step.gathers.size();
   const Place place{.expected = single_events + (gathers && item ? item->count : 0),
@@ -75,6 +76,7 @@ const google::protobuf::Message* Join::arrive(const google::protobuf::Message& t
     scope.merge_rounds(Scope::of(one.trace_context));
   }
   cause.traceparent = scope.into(cause.traceparent);
+  cause_scope = std::move(scope);
   return whole_.get();
 }
 

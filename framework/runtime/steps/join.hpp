@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/scope.hpp"
 #include "runtime/steps/cause.hpp"
 #include "runtime/steps/part.hpp"
 #include "runtime/steps/step_database.hpp"
@@ -12,8 +13,9 @@ class Join {
   Join(const PlannedStep& step, StepDatabase& database) : step_(step), database_(database) {}
 
   /// `trigger` has one event. If others are missing, stores it and returns null. Otherwise returns the step's whole
-  /// input, and gives `cause` the scope after the join.
-  [[nodiscard]] const google::protobuf::Message* arrive(const google::protobuf::Message& trigger, Cause& cause);
+  /// input, and gives `cause` and `cause_scope` the scope after the join.
+  [[nodiscard]] const google::protobuf::Message* arrive(const google::protobuf::Message& trigger, Cause& cause,
+                                                        Scope& cause_scope);
   /// The step's input if it has several events, or else null.
   [[nodiscard]] MessagePtr take_whole() { return std::move(whole_); }
 

@@ -2,7 +2,6 @@
 
 #include "contract/arming.hpp"
 #include "contract/timers.hpp"
-#include "core/scope.hpp"
 #include "core/trace_context.hpp"
 #include "core/uuid.hpp"
 
@@ -62,8 +61,7 @@ std::optional<std::chrono::milliseconds> take_delay(const PlannedStep& step, con
 }
 
 /// A timer that is armed after an operator's cancellation still runs by the clock.
-std::string trace_of_timer(const Cause& cause) {
-  auto scope = Scope::of(cause.traceparent);
+std::string trace_of_timer(const Cause& cause, Scope scope) {
   if (scope.operator_reason().empty()) return next_traceparent(cause.traceparent);
   scope.set_operator_reason("");
   return next_traceparent(scope.into(cause.traceparent));
@@ -86,8 +84,9 @@ void TimerPlan::write(Deadlines& deadlines) const {
   if (!armed.empty()) deadlines.arm(armed);
 }
 
-TimerPlan plan_timers(const Part& part, const PlannedStep& step, const Cause& cause, std::span<const Event> recorded,
-                      TimerRequests requests, TimePoint now, const std::set<std::string>* newer_abilities) {
+TimerPlan plan_timers(const Part& part, const PlannedStep& step, const Cause& cause, const Scope& scope,
+                      std::span<const Event> recorded, TimerRequests requests, TimePoint now,
+                      const std::set<std::string>* newer_abilities) {
   TimerPlan plan{.has_requested_changes = !requests.changes.empty()};
   auto ended = ended_timers(step, recorded, requests);
   if (newer_abilities != nullptr) ended.merge(newer_timers_ended(part, step, recorded, *newer_abilities));
@@ -109,12 +108,12 @@ TimerPlan plan_timers(const Part& part, const PlannedStep& step, const Cause& ca
                           .saga_id = cause.saga_id,
                           .causation_id = cause_of_timer->id,
                           .hops = hops,
-                          .traceparent = trace_of_timer(cause),
+                          .traceparent = trace_of_timer(cause, scope),
                           .due_at = now + detail::bounded_delay(*delay)});
   }
 
   // A change without a time cancels the timer.
-  const auto item = Scope::of(cause.traceparent).item_text();
+  const auto item = scope.item_text();
   for (const auto& timer : ended) plan.changes.push_back({timer, cause.key, cause.saga_id, item, std::nullopt});
   for (const auto& [timer, after] : requests.changes)
     plan.changes.push_back({timer, cause.key, step.outside_sagas ? "" : cause.saga_id, item,

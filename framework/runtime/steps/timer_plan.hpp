@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/scope.hpp"
 #include "ports/store.hpp"
 #include "runtime/steps/cause.hpp"
 #include "runtime/steps/part.hpp"
@@ -23,8 +24,8 @@ struct TimerPlan {
   void write(Deadlines& deadlines) const;
 };
 
-/// The timers that one run of a step arms, moves and cancels.
-[[nodiscard]] TimerPlan plan_timers(const Part& part, const PlannedStep& step, const Cause& cause,
+/// The timers that one run of a step arms, moves and cancels. `scope` is that of the step's events.
+[[nodiscard]] TimerPlan plan_timers(const Part& part, const PlannedStep& step, const Cause& cause, const Scope& scope,
                                     std::span<const Event> recorded, TimerRequests requests, TimePoint now,
                                     const std::set<std::string>* newer_abilities);
 

@@ -201,15 +201,15 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
                     (step.declared->key.empty() ? "" : " in field " + step.declared->key) +
                     ": it is empty or 0, is not UTF-8, or has control characters or leading or trailing spaces",
                 ReasonClass::contract);
-  check_hop_limit(cause, limits_.max_hops);
+  auto scope = Scope::of(cause.traceparent);
+  check_hop_limit(cause, scope, limits_.max_hops);
   auto& aggregate = *loaded(cause.key).aggregate;
   if (std::ranges::none_of(based_on_, [&](const StreamRest& known) { return known.stream.key == cause.key; }))
     std::ranges::move(rest_of(cause.key), std::back_inserter(based_on_));
   if (cause.saga_id.empty()) cause.saga_id = new_time_uuid(now_);
   StepResult result{cause.saga_id, {}};
   Join join(step, database_);
-  const auto* input = cause.withdraws ? &trigger : join.arrive(trigger, cause);
-  const auto scope = Scope::of(cause.traceparent);
+  const auto* input = cause.withdraws ? &trigger : join.arrive(trigger, cause, scope);
   StepRunner runner({part_, *step.declared, cause, scope, database_, journal_, event_count(loaded(cause.key)), now_},
                     loaded(cause.key).facts);
   StepContext context(step, runner);
@@ -316,7 +316,8 @@ std::vector<std::string> UnitOfWork::conclude(const PlannedStep& step,
         {"step " + running_step_ + " refused, but keeps what it took with add(); use take() unless that is intended",
          {.saga = cause.saga_id, .step = running_step_}});
   auto& runner = *context.step_runner();
-  const auto next_rounds = with_round_discounted(step, cause, scope_after(step, runner.context().scope, types));
+  const auto& cause_scope = runner.context().scope;
+  const auto next_rounds = with_round_discounted(step, cause.hops, cause_scope, scope_after(step, cause_scope, types));
   const auto scope = runner.admission().marked(next_rounds);
   const auto trace = scope.into(cause.traceparent);
   const auto version = loaded(cause.key).version;
@@ -334,7 +335,7 @@ std::vector<std::string> UnitOfWork::conclude(const PlannedStep& step,
   }
   cause.traceparent = trace;
   const auto recorded = ids.empty() ? std::span<Event>() : std::span(events_.at(cause.key)).last(ids.size());
-  rows_.timers.add(plan_timers(part_, step, cause, recorded, context.timer_requests(), now_, newer_.get()));
+  rows_.timers.add(plan_timers(part_, step, cause, scope, recorded, context.timer_requests(), now_, newer_.get()));
   return ids;
 }
 

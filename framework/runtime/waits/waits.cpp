@@ -113,6 +113,7 @@ class WaitReader {
 
   void open(const Event& event) {
     wait_ = {.state = Wait::State::open, .cause = cause_of(event), .has_events = true, .opened_at = event.recorded_at};
+    opening_scope_ = Scope::of(event.traceparent);
     since_decision_.clear();
     can_resume_ = !rules_.resumed_by.empty() && !resumed_.contains(event.saga_id);
   }
@@ -155,7 +156,7 @@ class WaitReader {
   [[nodiscard]] bool is_of_its_saga(const Event& event) const { return event.saga_id == wait_.cause.saga_id; }
   /// Also true for an event outside of any fan-out.
   [[nodiscard]] bool is_of_its_item(const Event& event) const {
-    return wait_.cause.traceparent.find(Scope::of(event.traceparent).item_text()) != std::string::npos;
+    return opening_scope_.is_within(Scope::of(event.traceparent));
   }
   [[nodiscard]] Cause cause_of(const Event& event) const {
     return {key_, event.saga_id, event.id, event.hops, event.traceparent};
@@ -168,6 +169,7 @@ class WaitReader {
   const contract::Step& declared_ = *step_.declared;
   const contract::WaitRules rules_ = contract::wait_rules(part_.model(), part_.declared(), declared_);
   const std::vector<std::string> emitted_ = declared_.emits();
+  Scope opening_scope_;  ///< of the event that has last opened the wait
   /// Without a correlation value, a command is for the newest saga of its aggregate.
   const bool is_for_newest_saga_ =
       step_.correlation.empty() && !declared_.wait_is_inferred && declared_.start == contract::Start::command;
