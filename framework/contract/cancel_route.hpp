@@ -54,6 +54,7 @@ class CancelRoute {
 [[nodiscard]] const google::protobuf::Descriptor* cancel_command(const google::protobuf::FileDescriptor& file,
                                                                  const v1::Saga& saga);
 
+inline constexpr const char* expire_step = "Expire";
 inline constexpr const char* request_cancel_step = "RequestCancel";
 /// The reason of a cancellation whose command has none.
 inline constexpr const char* default_cancel_reason = "cancelled on request";

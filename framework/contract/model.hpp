@@ -94,6 +94,20 @@ struct Bound {
   std::vector<std::string> resets;
 };
 
+struct StepName {
+  std::string service;
+  std::string name;
+};
+
+/// What a step stands for that the option `timeout`, `cancel` or `or_waits` has generated.
+struct StepOrigin {
+  enum class Role : std::uint8_t { timeout, cancel, close_cancel, notice, late_result };
+  Role role = Role::timeout;
+  StepName first;    ///< the timer or command step that asks this one to refuse, or else the step itself
+  StepName written;  ///< the author's step that it concerns: the pivot, or the step that waits
+  std::string name;  ///< for a sentence, such as "the webhook PaymentNotice"
+};
+
 struct Step {
   std::string name;         ///< rpc name, Authorize; in an orchestrated saga what follows a no is a step of its own
   std::string rpc;          ///< that runs it
@@ -142,6 +156,7 @@ struct Step {
   std::string undone_by{};    ///< of such a step: the step that takes that event
   /// Its key is inferred and is a text. A trigger's integer of the same name is then a foreign number.
   bool has_inferred_text_key = false;
+  std::optional<StepOrigin> origin{};  ///< empty if the author has written it; only read() sets it
 
   /// The field of a trigger that names this step's aggregate.
   [[nodiscard]] const std::string& key_in(const EventType& trigger) const;

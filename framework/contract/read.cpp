@@ -9,6 +9,7 @@
 #include "contract/model.hpp"
 #include "contract/open_events.hpp"
 #include "contract/slips.hpp"
+#include "contract/step_origins.hpp"
 #include "contract/orchestration.hpp"
 #include "contract/plain_events.hpp"
 #include "contract/read_step.hpp"
@@ -291,6 +292,7 @@ Reading read(std::span<const FileDescriptor* const> files) {
     reduce_to_plain_events(*file, reading.faults);
     add_implied_open_events(*file, reading.model);
   }
+  note_origins(reading.model);
   return reading;
 }
 

@@ -60,7 +60,7 @@ class CancelWriter {
   /// Returns the rival of the pivot, as add_rival() does.
   Rpc& add_timeout() {
     auto& timer =
-        at_start_.add_rpc(free_name(*route_.starter, "Expire"), FileEditor::type_of(*v1::Timer::descriptor()),
+        at_start_.add_rpc(free_name(*route_.starter, expire_step), FileEditor::type_of(*v1::Timer::descriptor()),
                           route_.is_direct() ? refusal_type() : at_start_.own_type(add_request("Expired").name()));
     auto& timeout = *option_of(timer).mutable_timeout();
     timeout.set_armed_by(route_.starter->name);

@@ -4,17 +4,22 @@
 
 namespace quadrille::history {
 
-/// What a step stands for that the option `timeout`, `cancel` or `or_waits` has generated.
+/// A contract::StepOrigin whose steps are nodes of a graph.
 struct Generated {
-  enum class Role { timeout, cancel, close_cancel, notice, late_result };
+  using Role = contract::StepOrigin::Role;
   Role role;
-  Graph::Node first;    ///< the timer or command step that asks this one to refuse, or else the step itself
-  Graph::Node written;  ///< the author's step that it concerns: the pivot, or the step that waits
-  std::string name;     ///< for a sentence, such as "the webhook PaymentNotice"
+  Graph::Node first;
+  Graph::Node written;
+  std::string name;
 };
 
-/// Empty for an event, and for a step that the author wrote. Registered contracts have only the expansion of the
-/// options, so a generated step is recognised by its declaration.
-[[nodiscard]] std::optional<Generated> generated(const Graph& graph, Graph::Node node);
+/// Empty for an event, and for a step that the author wrote.
+[[nodiscard]] inline std::optional<Generated> generated(const Graph& graph, Graph::Node node) {
+  if (!graph.is_step(node)) return {};
+  const auto& origin = graph.step(node).origin;
+  if (!origin) return {};
+  const auto node_of = [&](const contract::StepName& step) { return graph.step_of(step.service, step.name); };
+  return Generated{origin->role, node_of(origin->first), node_of(origin->written), origin->name};
+}
 
 }  // namespace quadrille::history
