@@ -116,10 +116,11 @@ std::optional<Fault> CancelRoute::find_steps() {
 
 bool CancelRoute::cancels(const EventType& failure) const {
   const auto ends = [this](const std::string& event) { return plays(event, v1::SagaRole::END_UNDONE); };
+  if (ends(failure.name)) return true;
   const auto steps = steps_after(failure.name);
-  return ends(failure.name) ||
-         (!steps.contains(pivot) && !pivot->leaves_open(failure) &&
-          std::ranges::any_of(steps, [&](const Step* step) { return std::ranges::any_of(step->emits(), ends); }));
+  const bool allows_another_try = steps.contains(pivot) || pivot->leaves_open(failure);
+  if (allows_another_try) return false;
+  return std::ranges::any_of(steps, [&](const Step* step) { return std::ranges::any_of(step->emits(), ends); });
 }
 
 bool CancelRoute::only_repeats(const EventType& event) const {
@@ -156,8 +157,10 @@ std::optional<Fault> CancelRoute::find_refusal() {
     if (!event.failure || !cancels(event)) continue;
     const auto lacking = std::ranges::find_if(event.fields, [&](const Field& field) {
       const auto* source = start->find_field(field.name);
-      if (source == nullptr && references.contains(field.name)) return false;
-      return (source == nullptr || source->type != field.type) && (field.name != "reason" || !has_reason(event));
+      if (field.name == "reason" && has_reason(event)) return false;  // the timeout or the command gives it
+      // A provider's reference stays empty, because a saga that times out may never have called the provider.
+      if (source == nullptr) return !references.contains(field.name);
+      return source->type != field.type;
     });
     if (lacking == event.fields.end()) {
       refusal = &event;
@@ -174,10 +177,14 @@ std::optional<Fault> CancelRoute::find_refusal() {
 
 std::string CancelRoute::expiry_subject() const {
   const auto& owner = *model_.find_participant(pivot->participant);
-  for (const auto& name : pivot->triggers)
-    if (const auto& trigger = model_.events.at(name);
-        owner.external && !trigger.publish_to.empty() && std::ranges::count(owner.hears, trigger.context) == 0)
-      return trigger.publish_to + (trigger.publish_to.find("{Event}") == std::string::npos ? ".{Event}" : "");
+  if (!owner.external) return {};
+  for (const auto& name : pivot->triggers) {
+    const auto& trigger = model_.events.at(name);
+    const bool reads_copy = !trigger.publish_to.empty() && std::ranges::count(owner.hears, trigger.context) == 0;
+    if (!reads_copy) continue;
+    const bool names_event = trigger.publish_to.find("{Event}") != std::string::npos;
+    return names_event ? trigger.publish_to : trigger.publish_to + ".{Event}";
+  }
   return {};
 }
 
@@ -220,8 +227,10 @@ std::optional<Fault> CancelRoute::check_answer() const {
   if (!is_direct() && std::ranges::none_of(model_.find_participant(starter->participant)->steps, ends_it))
     return refuse_cancel(starter->participant + ", which takes it, never learns that the saga is cancelled",
                          "let " + starter->participant + " emit the events of cancelled_by");
-  if (const auto* reason = cancel_command(file_, saga_)->FindFieldByName("reason");
-      reason != nullptr && (reason->is_repeated() || reason->type() != reason->TYPE_STRING || !has_reason(*refusal)))
+  const auto* reason = cancel_command(file_, saga_)->FindFieldByName("reason");
+  if (reason == nullptr) return std::nullopt;
+  const bool is_text = !reason->is_repeated() && reason->type() == reason->TYPE_STRING;
+  if (!is_text || !has_reason(*refusal))
     return refuse_cancel("its reason cannot travel in " + refusal->short_name,
                          "give both " + saga_.cancel() + " and " + refusal->short_name + " a field `string reason`");
   return std::nullopt;

@@ -119,24 +119,29 @@ struct StepReader {
                 ? "add join: ALL or join: ANY to its trigger option"
                 : "put its fields into a oneof if any of them triggers the step, or add `option "
                   "(quadrille.v1.trigger).join = ALL;` to wait for all");
-    for (int i = 0; i < message.field_count(); ++i) {
-      const auto* type = message.field(i)->message_type();
-      const bool gathers = message.field(i)->is_repeated();
-      if (type != nullptr && gathers) step.gathers.push_back(std::string(type->full_name()));
-      if (type != nullptr && step.start == Start::all_of &&
-          (message.field(i)->real_containing_oneof() != nullptr ||
-           std::ranges::count(step.triggers, std::string(type->full_name())) > 0))
-        fault(locate(*message.field(i), *message.file()),
-              "join ALL of " + std::string(message.name()) + " cannot fill " + std::string(message.field(i)->name()),
-              "use each event type once, outside of any oneof");
-      if (type == nullptr || (gathers && step.start != Start::all_of) || !is_event(*type))
-        fault(locate(*message.field(i), *message.file()),
-              "field " + std::string(message.field(i)->name()) + " of trigger " + std::string(message.name()) +
-                  " is not an event",
-              "give it the type of one event; a repeated field needs join: ALL");
-      else
-        add_trigger(step, *type, std::string(message.field(i)->name()));
-    }
+    for (int i = 0; i < message.field_count(); ++i) joined_field(*message.field(i), step);
+  }
+
+  void joined_field(const FieldDescriptor& field, Step& step) {
+    const std::string name(field.name());
+    const std::string trigger(field.containing_type()->name());
+    const auto refuse_type = [&] {
+      fault(locate(field, *field.file()), "field " + name + " of trigger " + trigger + " is not an event",
+            "give it the type of one event; a repeated field needs join: ALL");
+    };
+    const auto* type = field.message_type();
+    if (type == nullptr) return refuse_type();
+    const std::string type_name(type->full_name());
+    if (field.is_repeated()) step.gathers.push_back(type_name);
+
+    // An arriving event finds its field by its type, and a oneof would keep only the last of its members.
+    const bool waits_for_all = step.start == Start::all_of;
+    const bool is_type_taken = std::ranges::count(step.triggers, type_name) > 0;
+    if (waits_for_all && (is_type_taken || field.real_containing_oneof() != nullptr))
+      fault(locate(field, *field.file()), "join ALL of " + trigger + " cannot fill " + name,
+            "use each event type once, outside of any oneof");
+    if (!is_event(*type) || (field.is_repeated() && !waits_for_all)) return refuse_type();
+    add_trigger(step, *type, name);
   }
 
   void add_trigger(Step& step, const Descriptor& message, const std::string& field) {

@@ -148,8 +148,10 @@ class Inspection {
     for (const auto& one : all) {
       if (one.step < 0 || one.is_copy) continue;
       const bool is_compensation = graph_.step(one.step).kind == v1::COMPENSATION;
+      // An order that can still complete would be shipped although its payment is refunded.
+      const bool undoes_what_is_needed = has_had_effect(one) && can_complete;
       if (is_compensation && has_passed && !precedes_new_try(one))
-        add("QDR206", has_had_effect(one) && can_complete ? Weight::breaks : Weight::error,
+        add("QDR206", undoes_what_is_needed ? Weight::breaks : Weight::error,
             graph_.label(one.step) + " ran as a compensation after the saga's pivot had passed",
             "past the pivot a saga only goes forward: see QDR127 and QDR161", {one.step});
       if (one.recorded_at > ended_at && has_had_effect(one) && !is_or_leads_to_end(one))

@@ -4,6 +4,15 @@
 #include <algorithm>
 
 namespace quadrille::checker {
+namespace {
+
+/// `other` may be an event, or the -1 from which an edge leads to a root of the saga.
+bool is_rival_node(const Graph& graph, Graph::Node other, Graph::Node step) {
+  if (other < 0 || other == step || !graph.is_step(other)) return false;
+  return graph.step(other).is_rival_of(graph.step(step));
+}
+
+}  // namespace
 
 bool wins_with(const Graph& graph, Graph::Node step, Graph::Node event) {
   return !graph.is_step(event) && graph.step(step).kind != v1::OBSERVER &&
@@ -74,50 +83,64 @@ void SagaFlow::find_alternatives() {
                (graph_.step(node).start == contract::Start::all_of || !graph_.step(node).settles.empty());
       }))
     return;
-  const auto size = saga_.nodes.size();
-  alternatives_.assign(size, Bits(size));
-  const auto separate = [&](const Bits& without_one, const Bits& without_others) {
-    Bits need_others(size);
-    for (std::size_t i = 0; i < size; ++i)
-      if (!without_others.test(i) && without_one.test(i)) need_others.set(i);
-    for (std::size_t i = 0; i < size; ++i)
-      if (!without_one.test(i) && without_others.test(i)) alternatives_[i].merge(need_others);
-  };
-  for (const auto node : steps_) {
-    const auto& step = graph_.step(node);
-    const auto repeats = [&](Graph::Node follower) { return reaches(follower, node); };
-    const auto is_rival = [&](Graph::Node other) {
-      return other >= 0 && other != node && graph_.is_step(other) && graph_.step(other).is_rival_of(step);
-    };
-    // A timer that limits the wait of its arming step competes only with the results of that step.
-    const auto is_limited = [&](Graph::Node other) {
-      return is_rival(other) && step.timeout && step.timeout->armed_by == graph_.step(other).name &&
-             !graph_.step(other).pending.empty();
-    };
-    if (std::ranges::none_of(graph_.next(node), repeats))
-      separate(possible([&](auto, auto to) { return to == node; }), possible([&](Graph::Node from, Graph::Node to) {
-                 if (is_limited(from)) return !graph_.is_step(to) && graph_.step(from).is_result(graph_.event(to).name);
-                 return is_rival(to) && !is_limited(to);
-               }));
-    for (const auto& group : step.outcomes)
-      for (const auto& name : group.events) {
-        const auto chosen = graph_.event_node(name);
-        if (group.events.size() < 2 || repeats(chosen)) continue;
-        const auto is_other = [&](Graph::Node to) {
-          return to != chosen && !graph_.is_step(to) && !repeats(to) &&
-                 std::ranges::count(group.events, graph_.event(to).name) > 0;
-        };
-        const auto without_chosen = possible([&](auto from, auto to) { return from == node && to == chosen; });
-        separate(without_chosen, possible([&](auto from, auto to) { return from == node && is_other(to); }));
-        // An event may follow from another alternative and from a rival, like the failure of a callback and its timer.
-        const auto loses = [&](Graph::Node from, Graph::Node to) {
-          return is_rival(from) && !reaches(from, node) && !reaches(chosen, from) && wins_with(graph_, from, to);
-        };
-        if (wins_with(graph_, node, chosen) && std::ranges::any_of(steps_, is_rival))
-          separate(without_chosen,
-                   possible([&](auto from, auto to) { return (from == node && is_other(to)) || loses(from, to); }));
-      }
+  alternatives_.assign(saga_.nodes.size(), Bits(saga_.nodes.size()));
+  for (const auto step : steps_) {
+    separate_from_rivals(step);
+    for (const auto& group : graph_.step(step).outcomes)
+      for (const auto& name : group.events) separate_result(step, group, graph_.event_node(name));
   }
+}
+
+void SagaFlow::separate(const Bits& without_one, const Bits& without_others) {
+  const auto size = saga_.nodes.size();
+  Bits need_others(size);
+  for (std::size_t i = 0; i < size; ++i)
+    if (!without_others.test(i) && without_one.test(i)) need_others.set(i);
+  for (std::size_t i = 0; i < size; ++i) {
+    const bool needs_one = !without_one.test(i) && without_others.test(i);
+    if (needs_one) alternatives_[i].merge(need_others);
+  }
+}
+
+void SagaFlow::separate_from_rivals(Graph::Node node) {
+  // In a loop, the step can win one round and lose the next.
+  if (std::ranges::any_of(graph_.next(node), [&](Graph::Node follower) { return reaches(follower, node); })) return;
+  const auto& timeout = graph_.step(node).timeout;
+  // A timer that limits the wait of its arming step competes only with the results of that step.
+  const auto is_limited = [&](Graph::Node other) {
+    if (!timeout || !is_rival_node(graph_, other, node)) return false;
+    return timeout->armed_by == graph_.step(other).name && !graph_.step(other).pending.empty();
+  };
+  const auto without_step = possible([&](Graph::Node, Graph::Node to) { return to == node; });
+  const auto without_rivals = possible([&](Graph::Node from, Graph::Node to) {
+    if (is_limited(from)) return !graph_.is_step(to) && graph_.step(from).is_result(graph_.event(to).name);
+    return is_rival_node(graph_, to, node) && !is_limited(to);
+  });
+  separate(without_step, without_rivals);
+}
+
+void SagaFlow::separate_result(Graph::Node node, const contract::OutcomeGroup& group, Graph::Node chosen) {
+  // A result that leads back to its step excludes nothing, because the next round can have another one.
+  const auto repeats = [&](Graph::Node event) { return reaches(event, node); };
+  if (group.events.size() < 2 || repeats(chosen)) return;
+  const auto is_other_result = [&](Graph::Node from, Graph::Node to) {
+    if (from != node || to == chosen || graph_.is_step(to)) return false;
+    return !repeats(to) && std::ranges::count(group.events, graph_.event(to).name) > 0;
+  };
+  const auto without_chosen = possible([&](Graph::Node from, Graph::Node to) { return from == node && to == chosen; });
+  separate(without_chosen, possible(is_other_result));
+
+  // An event may follow from another alternative and from a rival, like the failure of a callback and its timer.
+  const auto is_rival = [&](Graph::Node other) { return is_rival_node(graph_, other, node); };
+  if (!wins_with(graph_, node, chosen) || std::ranges::none_of(steps_, is_rival)) return;
+  const auto is_win_of_rival = [&](Graph::Node from, Graph::Node to) {
+    if (!is_rival(from)) return false;
+    const bool races = !reaches(from, node) && !reaches(chosen, from);
+    return races && wins_with(graph_, from, to);
+  };
+  separate(without_chosen, possible([&](Graph::Node from, Graph::Node to) {
+             return is_other_result(from, to) || is_win_of_rival(from, to);
+           }));
 }
 
 }  // namespace quadrille::checker

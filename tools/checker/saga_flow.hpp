@@ -75,6 +75,12 @@ class SagaFlow {
   void find_parallel();
   void mark_parallel(const std::vector<Graph::Node>& split, const std::vector<std::vector<Graph::Node>>& choices);
   void find_alternatives();
+  /// Marks what needs one choice as an alternative to what needs the others. The arguments come from possible().
+  void separate(const Bits& without_one, const Bits& without_others);
+  /// Either the step or one of its rivals wins.
+  void separate_from_rivals(Graph::Node node);
+  /// The step returns either `chosen` or another event of its group.
+  void separate_result(Graph::Node node, const contract::OutcomeGroup& group, Graph::Node chosen);
   /// The part of a split's branches that runs once, after a join has merged them.
   [[nodiscard]] Bits merged_after(const std::vector<Graph::Node>& split, const std::vector<Bits>& branches) const;
 

@@ -25,18 +25,19 @@ std::string replacement(const contract::Model& before, const contract::Model& af
                         const std::vector<std::string>& old, const std::vector<std::string>& now) {
   if (std::ranges::count(now, event) > 0 || !is_retired(after, event)) return {};
   const auto& retired = before.events.at(event);
+  const bool is_external = !retired.subject.empty();
+  if (is_external) return {};
   const auto old_emitters = emitters(before, event);
   for (const auto& name : now) {
     const auto& type = after.events.at(name);
-    if (std::ranges::count(old, name) > 0 || type.context != retired.context || type.key_field != retired.key_field ||
-        !retired.subject.empty())
-      continue;
+    const bool is_of_same_stream = type.context == retired.context && type.key_field == retired.key_field;
+    if (std::ranges::count(old, name) > 0 || !is_of_same_stream) continue;
     // The publisher may have been deployed already, or its contract may be missing from this comparison.
     if (old_emitters.empty()) return name;
     const auto new_emitters = emitters(after, name);
-    if (type.failure == retired.failure && emitters(before, name).empty() &&
-        (new_emitters.empty() || std::ranges::includes(new_emitters, old_emitters)))
-      return name;
+    const bool is_new = emitters(before, name).empty();
+    const bool has_same_emitters = new_emitters.empty() || std::ranges::includes(new_emitters, old_emitters);
+    if (type.failure == retired.failure && is_new && has_same_emitters) return name;
   }
   return {};
 }
