@@ -156,7 +156,7 @@ struct Step {
   std::string undone_by{};    ///< of such a step: the step that takes that event
   /// Its key is inferred and is a text. A trigger's integer of the same name is then a foreign number.
   bool has_inferred_text_key = false;
-  std::optional<StepOrigin> origin{};  ///< empty if the author has written it; only read() sets it
+  std::optional<StepOrigin> origin{};  ///< empty if the author has written it; see note_origins()
 
   /// The field of a trigger that names this step's aggregate.
   [[nodiscard]] const std::string& key_in(const EventType& trigger) const;

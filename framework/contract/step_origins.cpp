@@ -112,8 +112,10 @@ class OriginFinder {
 void note_origins(Model& model) {
   auto origins = OriginFinder(model).find();
   for (auto& participant : model.participants)
-    for (auto& step : participant.steps)
-      if (const auto found = origins.find(&step); found != origins.end()) step.origin = std::move(found->second);
+    for (auto& step : participant.steps) {
+      const auto found = origins.find(&step);
+      step.origin = found == origins.end() ? std::nullopt : std::optional(std::move(found->second));
+    }
 }
 
 }  // namespace quadrille::contract

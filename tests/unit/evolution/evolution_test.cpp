@@ -244,6 +244,16 @@ TEST(Merge, PutsTheCandidateInThePlaceOfItsNamesakes) {
   EXPECT_EQ(merged.find_participant("c")->owner, "new");
 }
 
+TEST(Merge, FindsTheOriginOfAStepWhoseRivalIsOnlyDeployed) {
+  const Contracts card({root() / "services/card/card.proto"}, {});
+  contract::Model candidate;
+  auto& order = candidate.participants.emplace_back(*card.reading().model.find_participant("order"));
+  for (auto& step : order.steps) step.origin.reset();
+  const auto merged = merge(card.reading().model, candidate);
+  const auto& origin = merged.find_participant("order")->find_step("Expire")->origin;
+  EXPECT_EQ(origin.value_or(contract::StepOrigin()).name, "the timeout");
+}
+
 class RenamedEvent : public Shop {
  protected:
   RenamedEvent() : Shop("../services/purchase") {}

@@ -1,4 +1,5 @@
 #include "checker/evolution/evolution.hpp"
+#include "contract/step_origins.hpp"
 
 #include <algorithm>
 
@@ -24,6 +25,7 @@ contract::Model merge(const contract::Model& deployed, const contract::Model& ca
   merged.streams = replaced(deployed.streams, candidate.streams);
   merged.events = candidate.events;
   merged.events.insert(deployed.events.begin(), deployed.events.end());
+  contract::note_origins(merged);  // a request and its rival may come from different sides
   return merged;
 }
 
