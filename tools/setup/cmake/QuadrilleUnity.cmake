@@ -2,6 +2,8 @@
 # them in another clone. These name their sources relative to the project's root.
 include_guard(GLOBAL)
 
+set(QUADRILLE_APART "" CACHE STRING "Absolute paths of sources that a unity build compiles alone, because they keep changing")
+
 # Sets `result` to the targets that FOLDER and its subfolders define.
 function(quadrille_targets_below folder result)
   get_directory_property(targets DIRECTORY ${folder} BUILDSYSTEM_TARGETS)
@@ -23,7 +25,7 @@ function(quadrille_unity_sources target result)
     cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${folder} NORMALIZE)
     get_source_file_property(skipped ${source} TARGET_DIRECTORY ${target} SKIP_UNITY_BUILD_INCLUSION)
     get_source_file_property(own_macros ${source} TARGET_DIRECTORY ${target} COMPILE_DEFINITIONS)
-    if(NOT skipped AND NOT own_macros)
+    if(NOT skipped AND NOT own_macros AND NOT source IN_LIST QUADRILLE_APART)
       list(APPEND shared ${source})
     endif()
   endforeach()
