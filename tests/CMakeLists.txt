@@ -18,16 +18,20 @@ function(quadrille_test_program name)
     ENVIRONMENT_MODIFICATION "QUADRILLE_CLUSTER_TEMPLATE=set:${PROJECT_BINARY_DIR}/cluster-template")
 endfunction()
 
-# quadrille_tests(NAME IN program SOURCES ... DEPS ...): adds tests to a program. A unity build compiles them as one unit.
+# quadrille_tests(NAME IN program SOURCES ... DEPS ...): adds tests to a program. A unity build compiles all that have
+# one NAME as one unit, which should need at most 1.3 GB.
 function(quadrille_tests name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "IN" "SOURCES;DEPS")
-  add_library(${name} OBJECT ${arg_SOURCES})
-  target_link_libraries(${name} PRIVATE ${arg_DEPS} quadrille::places quadrille::test_support GTest::gmock)
-  if(QUADRILLE_SANITIZE)
-    target_compile_definitions(${name} PRIVATE QUADRILLE_SANITIZED)
+  if(NOT TARGET ${name})
+    add_library(${name} OBJECT)
+    if(QUADRILLE_SANITIZE)
+      target_compile_definitions(${name} PRIVATE QUADRILLE_SANITIZED)
+    endif()
+    quadrille_warnings(${name})
+    target_link_libraries(${arg_IN} PRIVATE ${name})
   endif()
-  quadrille_warnings(${name})
-  target_link_libraries(${arg_IN} PRIVATE ${name})
+  target_sources(${name} PRIVATE ${arg_SOURCES})
+  target_link_libraries(${name} PRIVATE ${arg_DEPS} quadrille::places quadrille::test_support GTest::gmock)
 endfunction()
 
 set(shop shop-order shop-payment shop-inventory shop-shipping)

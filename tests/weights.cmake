@@ -4,7 +4,7 @@
 # weigh(SLOTS COST PATTERN...): the tests whose names begin with a pattern take SLOTS. A higher COST starts earlier.
 function(weigh slots cost)
   list(JOIN ARGN "|" pattern)
-  set(tests ${system_test_TESTS} ${browser_test_TESTS} ${chaos_test_TESTS} ${simulation_test_TESTS})
+  set(tests ${system_test_TESTS} ${browser_test_TESTS} ${chaos_test_TESTS} ${simulation_test_TESTS} ${ports_test_TESTS})
   list(FILTER tests INCLUDE REGEX "^(${pattern})")
   if(tests)
     set_tests_properties(${tests} PROPERTIES PROCESSORS ${slots} COST ${cost})
@@ -24,7 +24,7 @@ weigh(2 170 ".*KillNine" Kills Twins GracefulStop RealEffects RealDesigns FaultP
 # This one also starts an API server.
 weigh(3 170 DeploymentGuide.Kubernetes)
 # These take long, and would otherwise run alone at the end.
-weigh(1 160 ClockSetBack Explorer)
+weigh(1 160 ClockSetBack Explorer Each/HiresOnFailingPorts)
 
 # These tests of the quick programs get the label `full`, and run only with tools/test --all.
 set(full

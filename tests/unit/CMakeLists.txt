@@ -8,11 +8,11 @@ quadrille_tests(core_tests IN unit_test
   DEPS quadrille::checker quadrille::core quadrille::embedded quadrille::http quadrille::orchestrator quadrille::postgres
        quadrille::telemetry shop_contracts QuadrilleDep::httplib QuadrilleDep::prometheus spdlog::spdlog)
 quadrille_messages(value_messages PROTOS contract/values.proto IMPORT_DIR contract)
-quadrille_tests(value_tests IN unit_test
+quadrille_tests(core_tests IN unit_test
   SOURCES contract/message_value_test.cpp
   DEPS quadrille::api quadrille::contract value_messages)
 quadrille_contract(reminder_contract PROTOS services/reminder/v1/reminder.proto IMPORT_DIR services)
-quadrille_tests(services_tests IN unit_test
+quadrille_tests(core_tests IN unit_test
   SOURCES services/inventory_test.cpp services/order_test.cpp services/payment_test.cpp services/reminder_test.cpp
           services/shipping_test.cpp pager/pager_test.cpp services/orchestrated_test.cpp services/orchestrated_laws_test.cpp
   DEPS pager_contract quadrille::memory quadrille::orchestrated_shop quadrille::runtime quadrille::shop_inventory
@@ -24,7 +24,7 @@ quadrille_tests(runtime_tests IN runtime_test
           runtime/catch_up_test.cpp runtime/timer_rule_test.cpp runtime/timers_test.cpp runtime/verdict_test.cpp runtime/versions_test.cpp runtime/webhook_body_test.cpp
   DEPS quadrille::asking quadrille::memory quadrille::runtime quadrille::shop_order quadrille::shop_payment
        CLI11::CLI11 QuadrilleDep::httplib nlohmann_json::nlohmann_json)
-quadrille_tests(race_tests IN runtime_test
+quadrille_tests(runtime_tests IN runtime_test
   SOURCES runtime/call_races_test.cpp runtime/engine_races_test.cpp
   DEPS quadrille::memory quadrille::runtime quadrille::shop_payment)
 quadrille_tests(tool_tests IN tools_test
@@ -35,13 +35,13 @@ quadrille_tests(tool_tests IN tools_test
   DEPS quadrille::admin quadrille::api quadrille::archive quadrille::checker quadrille::embedded quadrille::evolution quadrille::http
        quadrille::inspect quadrille::jetstream quadrille::postgres quadrille::replay quadrille::republish quadrille::saga
        quadrille::dev quadrille::scaffold quadrille::telemetry quadrille::terminal shop_contracts QuadrilleDep::zstd nlohmann_json::nlohmann_json)
-quadrille_tests(debugger_tests IN tools_test
+quadrille_tests(tool_tests IN tools_test
   SOURCES replay/state_test.cpp replay/stepper_test.cpp replay/summary_test.cpp
   DEPS quadrille::checker quadrille::embedded quadrille::replay quadrille::runtime shop_contracts)
-quadrille_tests(graph_tests IN tools_test
+quadrille_tests(checker_tests IN tools_test
   SOURCES graph/completeness_test.cpp graph/folding_test.cpp graph/graph_views_test.cpp graph/layout_test.cpp graph/svg_test.cpp
   DEPS quadrille::embedded quadrille::estate quadrille::graph quadrille::random_designs)
-quadrille_tests(history_tests IN tools_test
+quadrille_tests(tool_tests IN tools_test
   SOURCES conform/chain_test.cpp conform/conform_test.cpp conform/late_payment_test.cpp conform/orchestrated_test.cpp conform/timers_test.cpp
           tracker/causes_test.cpp tracker/choreographies_test.cpp tracker/judge_test.cpp tracker/legal_acts_test.cpp
           tracker/orchestrated_test.cpp tracker/random_verdicts_test.cpp
@@ -53,7 +53,7 @@ quadrille_tests(rerun_tests IN tools_test
   DEPS quadrille::cases quadrille::double_void quadrille::memory quadrille::orchestrated_shop quadrille::rerun quadrille::testing
        nlohmann_json::nlohmann_json)
 quadrille_contract(bazaar_contract PROTOS rerun/bazaar.proto IMPORT_DIR rerun)
-quadrille_tests(prediction_tests IN tools_test
+quadrille_tests(rerun_tests IN tools_test
   SOURCES rerun/prediction_test.cpp ../support/patterns/mix_store.cpp
   DEPS quadrille::cases quadrille::memory quadrille::orchestrated_shop quadrille::rerun quadrille::testing bazaar_contract)
 quadrille_contract(pager_contract PROTOS pager/pager/v1/pager.proto IMPORT_DIR pager)
@@ -75,13 +75,13 @@ quadrille_tests(pivot_tests IN conducted_pivot_test
   SOURCES services/conducted_pivot_test.cpp
   DEPS quadrille::scarce_checkout quadrille::orchestrated_shop quadrille::testing)
 
-quadrille_tests(shop_tests IN unit_test
+quadrille_tests(core_tests IN unit_test
   SOURCES services/shop_choreography_test.cpp
   DEPS quadrille::shop_inventory quadrille::shop_order quadrille::shop_payment quadrille::shop_shipping quadrille::testing)
-quadrille_tests(access_tests IN tools_test
+quadrille_tests(tool_tests IN tools_test
   SOURCES tracker/access_test.cpp
   DEPS quadrille::embedded quadrille::tracker)
-quadrille_tests(asyncapi_tests IN tools_test
+quadrille_tests(checker_tests IN tools_test
   SOURCES asyncapi/asyncapi_connections_test.cpp asyncapi/asyncapi_test.cpp asyncapi/catalog_test.cpp
           asyncapi/message_fields_test.cpp asyncapi/mined_saga_test.cpp asyncapi/omissions_test.cpp asyncapi/publish_meaning_test.cpp
   DEPS quadrille::embedded quadrille::observe nlohmann_json::nlohmann_json)

@@ -1,3 +1,3 @@
-quadrille_tests(coverage_tests IN tools_test
+quadrille_tests(checker_tests IN tools_test
   SOURCES coverage_test.cpp
   DEPS quadrille::checker quadrille::coverage quadrille::embedded)

@@ -11,7 +11,7 @@ quadrille_contract(concert_contract
   PROTOS arcade.proto bakery.proto cloakroom.proto concert.proto courier.proto diner.proto ferry.proto hotel.proto laundry.proto
          party.proto taxi.proto turnstile.proto)
 quadrille_merge_messages(concert_contract)
-quadrille_tests(shared_stream_tests IN simulation_test
+quadrille_tests(simulation_tests IN simulation_test
   SOURCES failing_pivot_test.cpp item_timer_test.cpp needed_step_test.cpp pending_work_test.cpp one_stream_test.cpp
           queued_order_test.cpp shared_stream_test.cpp stream_order_test.cpp
   DEPS concert_contract quadrille::rerun quadrille::testing)
