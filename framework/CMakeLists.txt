@@ -28,4 +28,6 @@ add_subdirectory(compat)
 add_subdirectory(app)
 
 quadrille_merge_libraries(contract history)
+quadrille_merge_libraries(postgres jetstream)
 quadrille_merge_libraries(testing memory rerun)
+quadrille_merge_libraries(framework recovery)

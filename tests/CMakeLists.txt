@@ -19,7 +19,7 @@ function(quadrille_test_program name)
 endfunction()
 
 # quadrille_tests(NAME IN program SOURCES ... DEPS ...): adds tests to a program. A unity build compiles all that have
-# one NAME as one unit, which should need at most 1.3 GB.
+# one NAME as one unit, which should need at most 1.4 GB.
 function(quadrille_tests name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "IN" "SOURCES;DEPS")
   if(NOT TARGET ${name})

@@ -144,4 +144,6 @@ quadrille_library(runtime
   DEPS quadrille::api quadrille::core quadrille::contract quadrille::history quadrille::telemetry quadrille::http Threads::Threads
   PRIVATE quadrille::version quadrille::manual CLI11::CLI11 nlohmann_json::nlohmann_json)
 target_compile_definitions(quadrille_runtime PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}" $<$<BOOL:${QUADRILLE_FAULT_POINTS}>:QUADRILLE_FAULT_POINTS>)
-set_target_properties(quadrille_runtime PROPERTIES UNITY_BUILD_BATCH_SIZE 80)  # two units, so that two cores share the longest
+if(QUADRILLE_OPTIMISE)  # two units, so that two cores share the longest
+  set_target_properties(quadrille_runtime PROPERTIES UNITY_BUILD_BATCH_SIZE 80)
+endif()

@@ -8,4 +8,7 @@ function(quadrille_embed output header function)
     COMMAND ${CMAKE_COMMAND} -DOUTPUT=${output} -DHEADER=${header} -DFUNCTION=${function} "-DSOURCES=${ARGN}" -P ${script}
     DEPENDS ${ARGN} ${script}
     VERBATIM)
+  # Without a target of its own, Ninja would run the command only after all libraries that the file's library links.
+  cmake_path(GET output STEM name)
+  add_custom_target(quadrille_embed_${name} DEPENDS ${output})
 endfunction()
