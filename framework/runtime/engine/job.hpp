@@ -37,12 +37,13 @@ class JobSource {
     const char* label;  ///< in metrics
     FaultPoint before_commit;
     FaultPoint after_commit;
-    bool durable = true;      ///< false: a caller waits, and receives errors instead of retries
+    bool durable = true;      ///< record() stores a failure for a retry; false: a caller waits for the error
     bool is_backlog = false;  ///< its jobs go first within a step limit
   };
   explicit JobSource(Traits its_traits) : traits(its_traits) {}
   virtual ~JobSource() = default;
-  /// The engine is done with these jobs. Each is committed, unless its result is cancelled. Called on any thread.
+  /// The engine is done with these jobs. What record() wrote for a decision, a failure or a refusal is committed,
+  /// unless the job's result is cancelled. Called on any thread.
   virtual void finished(std::span<const JobPtr> jobs) = 0;
 
   const Traits traits;
@@ -60,17 +61,19 @@ struct LockHints {
 /// four functions; TimerJob is the shortest example.
 ///
 /// One transaction calls request() and admit(), a worker calls decide(), and a later transaction calls request(),
-/// admit() and record(). Each of them may be repeated. Everything that changes belongs to the thread that has taken the
-/// job from the scheduler.
+/// admit() and record(). Each of them may be repeated, even after a commit whose answer was lost. So record() leaves a
+/// proof, such as an inbox row or a deleted timer, and admit() refuses a job whose proof it finds.
+///
+/// Everything that changes belongs to the thread that has taken the job from the scheduler.
 class Job {
  public:
   struct Description {
-    std::string id;           ///< the same in every instance
-    std::string key;          ///< jobs with one key run in order
-    std::string request_key;  ///< a second key to lock, or empty
-    std::string lease;        ///< required to start, or empty
-    std::set<std::string> steps;
-    std::set<std::string> aggregates;
+    std::string id;                    ///< the same in every instance
+    std::string key;                   ///< jobs with one key run in order
+    std::string request_key;           ///< a second key to lock, or empty
+    std::string lease;                 ///< required to start, or empty
+    std::set<std::string> steps;       ///< empty if it runs none
+    std::set<std::string> aggregates;  ///< the keys of those that are loaded for its steps
     telemetry::Fields log;
     std::size_t bytes = 0;
 
