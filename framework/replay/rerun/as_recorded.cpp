@@ -57,6 +57,7 @@ class AsRecorded {
           if (record->outcome() == StepRecord::NOT_YET) waits_.emplace(record, &*item.run);
     while (!queue_.empty()) {
       repeat_waits();
+      bring_forward();
       auto item = std::move(queue_.front());
       queue_.pop_front();
       if (postpone(item) || let_new_run_pass(item)) continue;
@@ -103,6 +104,19 @@ class AsRecorded {
     if (earlier == queue_.end()) return false;
     queue_.insert(std::next(earlier), std::move(item));
     return true;
+  }
+
+  /// The plan follows the stream, but two consumers can handle their events in another order. So a run without events
+  /// goes before the next events of its aggregate if its step record has the version before them.
+  void bring_forward() {
+    const auto& next_events = queue_.front().recorded;
+    if (next_events.empty()) return;
+    const auto& key = next_events.front().stream.key;
+    const auto earlier = std::ranges::find_if(queue_, [&](const Item& item) {
+      if (!item.run || !is_recorded_without_events(item) || item.run->start != Run::EVENT) return false;
+      return item.run->cause.key == key && item.run->record->version() == versions_[key];
+    });
+    if (earlier != queue_.end()) queue_.splice(queue_.begin(), queue_, earlier);
   }
 
   /// Moves a run without events behind the next events, until its aggregate has the version in its step record.

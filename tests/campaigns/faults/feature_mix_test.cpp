@@ -170,6 +170,15 @@ TEST_F(FeatureMix, IsRightForTheDesignsOfEarlierFindings) {
        .stations = {{.number = "1", .shape = Shape::join, .keys = Keys::none, .instances = 2},
                     {.number = "2", .keys = Keys::at_most_once, .is_limited = true},
                     {.number = "3", .keys = Keys::at_most_once, .is_pivot = true, .waits = true, .instances = 2}}},
+      // The orchestrator handles two replies in another order than the stream has them, and ignores the first.
+      {.seed = 20270126,
+       .is_orchestrated = true,
+       .has_timeout = true,
+       .bottleneck = "FinishCharge2",
+       .stations =
+           {{.number = "1", .keys = Keys::at_most_once, .waits = true, .instances = 2},
+            {.number = "2", .shape = Shape::join, .waits = true, .has_timer = true},
+            {.number = "3", .keys = Keys::none, .is_pivot = true, .waits = true, .uses_sdk = true, .instances = 2}}},
       {.seed = 2058,
        .has_cancel = true,
        .stations = {{.number = "1",
