@@ -141,6 +141,10 @@ std::shared_ptr<RecordedRun> failed_run(const Tally& tally, const std::string& s
   end_run(*run);
   run->outputs.clear();
   run->record.clear_event_id();
+  // The events of the job's earlier steps are rolled back too, and other events may take their versions.
+  const auto first_on_key =
+      std::ranges::find_if(tally.runs, [&](const auto& other) { return other->record.key() == run->record.key(); });
+  run->record.set_version((*first_on_key)->record.version());
   run->record.set_error(error.empty() ? "an exception without a message" : shown_error(error));
   run->record.set_has_call_records(true);
   return run;
