@@ -58,7 +58,7 @@ TEST_F(Jobs, FollowTheAvailableMemoryOfALaptop) {
 
 TEST_F(Jobs, FollowTheLimitOfAContainer) {
   limit_container("4294967296");
-  EXPECT_EQ(jobs_with_cores(16), "3 2 6\n");
+  EXPECT_EQ(jobs_with_cores(16), "2 2 6\n");
 }
 
 TEST_F(Jobs, AreAtLeastOne) {
@@ -102,7 +102,7 @@ TEST_F(Jobs, LimitTheBuild) {
     ninja() { echo "$*"; }
     build_now dev quadrille 2>/dev/null
     cat "$setup_log")sh");
-  EXPECT_EQ(output, "-C build/dev -j 3 quadrille\n");
+  EXPECT_EQ(output, "-C build/dev -j 2 quadrille\n");
 }
 
 }  // namespace
