@@ -123,15 +123,15 @@ struct StepReader {
   }
 
   void joined_field(const FieldDescriptor& field, Step& step) {
-    const std::string name(field.name());
-    const std::string trigger(field.containing_type()->name());
+    const auto name = std::string(field.name());
+    const auto trigger = std::string(field.containing_type()->name());
     const auto refuse_type = [&] {
       fault(locate(field, *field.file()), "field " + name + " of trigger " + trigger + " is not an event",
             "give it the type of one event; a repeated field needs join: ALL");
     };
     const auto* type = field.message_type();
     if (type == nullptr) return refuse_type();
-    const std::string type_name(type->full_name());
+    const auto type_name = std::string(type->full_name());
     if (field.is_repeated()) step.gathers.push_back(type_name);
 
     // An arriving event finds its field by its type, and a oneof would keep only the last of its members.
