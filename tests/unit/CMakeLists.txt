@@ -8,7 +8,7 @@ quadrille_tests(core_tests IN unit_test
   DEPS quadrille::checker quadrille::core quadrille::embedded quadrille::http quadrille::orchestrator quadrille::postgres
        quadrille::telemetry shop_contracts QuadrilleDep::httplib QuadrilleDep::prometheus spdlog::spdlog)
 quadrille_messages(value_messages PROTOS contract/values.proto IMPORT_DIR contract)
-quadrille_tests(core_tests IN unit_test
+quadrille_tests(value_tests IN unit_test
   SOURCES contract/message_value_test.cpp
   DEPS quadrille::api quadrille::contract value_messages)
 quadrille_contract(reminder_contract PROTOS services/reminder/v1/reminder.proto IMPORT_DIR services)
