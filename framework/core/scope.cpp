@@ -64,6 +64,7 @@ Scope Scope::of(std::string_view trace_context) {
           segment.id.find_first_not_of("0123456789abcdef", 1) != std::string::npos ||
           !read_count(next_part(text, '.'), number))
         continue;
+      // An item is `i<id>.<number>.<count>`, and a loop is `r<id>.<rounds>`. A newer release may add other kinds.
       if (segment.is_item() ? read_count(text, count) && number <= count : segment.id.front() == 'r' && text.empty())
         scope.segments_.push_back(std::move(segment));
     }

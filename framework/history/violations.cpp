@@ -154,6 +154,7 @@ class Inspection {
         add("QDR206", undoes_what_is_needed ? Weight::breaks : Weight::error,
             graph_.label(one.step) + " ran as a compensation after the saga's pivot had passed",
             "past the pivot a saga only goes forward: see QDR127 and QDR161", {one.step});
+      // An effect after the end, such as a charge for a cancelled order, is missing from the saga's result.
       if (one.recorded_at > ended_at && has_had_effect(one) && !is_or_leads_to_end(one))
         add("QDR205", opposes_end(one) ? Weight::breaks : Weight::error,
             graph_.label(one.step) + " emitted " + graph_.event(one.event).short_name + " after the saga had ended",

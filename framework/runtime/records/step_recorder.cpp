@@ -29,6 +29,7 @@ void note_current_exception(EffectStep::Effect& effect) {
       effect.set_sqlstate(sql->sqlstate());
       effect.set_constraint(sql->constraint());
     }
+    // A rerun throws these types again from the record. It could not rebuild a class that the author has derived.
     if (typeid(error) == typeid(Error) || typeid(error) == typeid(RetryAfter) || sql != nullptr)
       effect.set_exception(error.disposition() == Disposition::retry ? Effect::RETRY : Effect::PARK);
   } catch (const std::exception& error) {
