@@ -50,7 +50,7 @@ jobs_that_fit() {
 # compiler_jobs PRESET: the presets that do not optimise need less memory.
 compiler_jobs() {
   case $1 in
-    dev | demo-quick | incremental) jobs_that_fit "$(nproc)" 1400 ;;
+    coverage | dev | demo-quick | incremental) jobs_that_fit "$(nproc)" 1400 ;;
     *) jobs_that_fit "$(nproc)" 2000 ;;
   esac
 }

@@ -35,3 +35,9 @@ run_tests() (
   TMPDIR=$folder QUADRILLE_CLUSTER_TEMPLATE=$(realpath "$1")/cluster-template \
     "$1/bin/with-shared-servers" "$((jobs + 1))" ctest -j "$jobs" --output-on-failure --no-tests=error "${@:2}"
 )
+
+# run_quick_tests PRESET: the property tests get only their first seeds.
+run_quick_tests() {
+  QUADRILLE_DESIGNS=${QUADRILLE_DESIGNS:-30} QUADRILLE_SCHEDULES=${QUADRILLE_SCHEDULES:-100} \
+    run_tests "build/$1" --preset "$1" -L 'unit|contract|readme' -LE full
+}
