@@ -17,16 +17,6 @@ quadrille_tests(core_tests IN unit_test
           services/shipping_test.cpp pager/pager_test.cpp services/orchestrated_test.cpp services/orchestrated_laws_test.cpp
   DEPS pager_contract quadrille::memory quadrille::orchestrated_shop quadrille::runtime quadrille::shop_inventory
        quadrille::shop_order quadrille::shop_payment quadrille::shop_shipping quadrille::testing reminder_contract)
-quadrille_tests(runtime_tests IN runtime_test
-  SOURCES runtime/configuration_test.cpp runtime/dispatcher_test.cpp runtime/edge_test.cpp runtime/lease_round_test.cpp
-          runtime/otel_variables_test.cpp runtime/part_test.cpp runtime/personal_text_test.cpp runtime/relay_test.cpp
-          runtime/scheduler_test.cpp runtime/snapshot_test.cpp runtime/call_decision_test.cpp runtime/step_context_test.cpp runtime/supervision_test.cpp
-          runtime/catch_up_test.cpp runtime/timer_rule_test.cpp runtime/timers_test.cpp runtime/verdict_test.cpp runtime/versions_test.cpp runtime/webhook_body_test.cpp
-  DEPS quadrille::asking quadrille::memory quadrille::runtime quadrille::shop_order quadrille::shop_payment
-       CLI11::CLI11 QuadrilleDep::httplib nlohmann_json::nlohmann_json)
-quadrille_tests(runtime_tests IN runtime_test
-  SOURCES runtime/call_races_test.cpp runtime/engine_races_test.cpp
-  DEPS quadrille::memory quadrille::runtime quadrille::shop_payment)
 quadrille_tests(tool_tests IN tools_test
   SOURCES saga/act_test.cpp saga/tracker_client_test.cpp replay/progress_test.cpp replay/timeline_test.cpp
           scaffold/scaffold_test.cpp terminal/table_test.cpp embedded/free_port_test.cpp temporary/temporary_path_test.cpp
@@ -93,6 +83,7 @@ add_subdirectory(formats)
 add_subdirectory(fuzz)
 add_subdirectory(patterns)
 add_subdirectory(provider)
+add_subdirectory(runtime)
 add_subdirectory(short)
 add_subdirectory(simulation)
 add_subdirectory(wire)

@@ -1,0 +1,7 @@
+quadrille_tests(runtime_tests IN runtime_test
+  SOURCES configuration_test.cpp dispatcher_test.cpp edge_test.cpp lease_round_test.cpp otel_variables_test.cpp part_test.cpp
+          personal_text_test.cpp relay_test.cpp scheduler_test.cpp snapshot_test.cpp call_decision_test.cpp step_context_test.cpp
+          supervision_test.cpp catch_up_test.cpp timer_rule_test.cpp timers_test.cpp verdict_test.cpp versions_test.cpp
+          webhook_body_test.cpp call_races_test.cpp engine_races_test.cpp
+  DEPS quadrille::asking quadrille::memory quadrille::runtime quadrille::shop_order quadrille::shop_payment
+       CLI11::CLI11 QuadrilleDep::httplib nlohmann_json::nlohmann_json)
