@@ -3,19 +3,27 @@ set(QUADRILLE_PROFILE test)
 include(support/ProjectToolchain.cmake)
 add_subdirectory(support)
 
-# quadrille_test_program(NAME LABEL label TIMEOUT seconds [RUNS targets...]): a GoogleTest program with one CTest test per case.
-# RUNS names what its tests start or install.
+# quadrille_test_program(NAME LABEL label TIMEOUT seconds [BY_SUITE] [RUNS targets...]): a GoogleTest program with one CTest test
+# per case, or per suite; see suites.cmake. RUNS names what its tests start or install.
 function(quadrille_test_program name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "LABEL;TIMEOUT" "RUNS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "BY_SUITE" "LABEL;TIMEOUT" "RUNS")
   math(EXPR arg_TIMEOUT "${arg_TIMEOUT} * ${QUADRILLE_SLOWNESS}")
   add_executable(${name})
   target_link_libraries(${name} PRIVATE GTest::gtest_main)
   if(arg_RUNS)
     add_dependencies(${name} ${arg_RUNS})
   endif()
-  gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60 PROPERTIES TIMEOUT ${arg_TIMEOUT} LABELS ${arg_LABEL}
+  set(properties TIMEOUT ${arg_TIMEOUT} LABELS ${arg_LABEL}
     ENVIRONMENT "QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS}"  # a list would be torn apart on its way
     ENVIRONMENT_MODIFICATION "QUADRILLE_CLUSTER_TEMPLATE=set:${PROJECT_BINARY_DIR}/cluster-template")
+  if(arg_BY_SUITE)
+    list(JOIN properties "]==] [==[" quoted)
+    set(script ${CMAKE_CURRENT_BINARY_DIR}/${name}_suites.cmake)
+    file(GENERATE OUTPUT ${script} CONTENT "add_suites([==[$<TARGET_FILE:${name}>]==] [==[${quoted}]==])\n")
+    set(suite_scripts ${suite_scripts} ${script} PARENT_SCOPE)
+  else()
+    gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60 PROPERTIES ${properties})
+  endif()
 endfunction()
 
 # quadrille_tests(NAME IN program SOURCES ... DEPS ...): adds tests to a program. A unity build compiles all that have
@@ -35,9 +43,9 @@ function(quadrille_tests name)
 endfunction()
 
 set(shop shop-order shop-payment shop-inventory shop-shipping)
-quadrille_test_program(unit_test LABEL unit TIMEOUT 300 RUNS protoc-gen-quadrille)
-quadrille_test_program(runtime_test LABEL unit_runtime TIMEOUT 60)
-quadrille_test_program(tools_test LABEL unit TIMEOUT 300 RUNS ${shop} purchase quadrille unit_test)
+quadrille_test_program(unit_test LABEL unit TIMEOUT 300 BY_SUITE RUNS protoc-gen-quadrille)
+quadrille_test_program(runtime_test LABEL unit_runtime TIMEOUT 60 BY_SUITE)
+quadrille_test_program(tools_test LABEL unit TIMEOUT 300 BY_SUITE RUNS ${shop} purchase quadrille unit_test)
 quadrille_test_program(simulation_test LABEL unit TIMEOUT 120)
 quadrille_test_program(ports_test LABEL contract TIMEOUT 180)
 quadrille_test_program(system_test LABEL integration TIMEOUT 400
@@ -53,7 +61,8 @@ quadrille_test_program(conducted_pivot_test LABEL full TIMEOUT 60)
 # What tools/test builds without --all: the programs of the labels unit, unit_runtime, contract and readme.
 add_custom_target(quick-tests)
 add_dependencies(quick-tests ports_test purchase quadrille runtime_test simulation_test tools_test unit_test with-shared-servers)
-set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_SOURCE_DIR}/weights.cmake)
+set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES
+  ${CMAKE_CURRENT_SOURCE_DIR}/weights.cmake ${CMAKE_CURRENT_SOURCE_DIR}/suites.cmake ${suite_scripts})
 
 add_subdirectory(unit)
 add_subdirectory(adapters)

@@ -39,9 +39,10 @@ set(full
   PendingCharge.ANoticeWaitsForAWithdrawal
   # The first waits for a periodic count, and the second needs a validator that only --all installs.
   Notices.FullStorage Notices.TheirStepsGetNoOpenRoute)
-list(JOIN full "|" pattern)
-set(tests ${unit_test_TESTS} ${tools_test_TESTS} ${simulation_test_TESTS} ${ports_test_TESTS})
-list(FILTER tests INCLUDE REGEX "^(${pattern})")
+list(JOIN full "|" full)
+set(full "^(${full})")
+set(tests ${simulation_test_TESTS} ${ports_test_TESTS})
+list(FILTER tests INCLUDE REGEX "${full}")
 if(tests)
   set_tests_properties(${tests} PROPERTIES LABELS full)
 endif()
