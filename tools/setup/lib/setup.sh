@@ -22,8 +22,11 @@ packages=(
 # What tools/site needs.
 site_packages=(mkdocs python3-pygments doxygen)
 
+# Clang's libraries for sanitizers and coverage, and LLVM's tools. Without its symbolizer, no suppression matches a function's name.
+sanitizer_packages=(libclang-rt-19-dev llvm-19)
+
 # What `tools/test --all` needs besides.
-test_packages=("${packages[@]}" "${site_packages[@]}" chromium librsvg2-bin gdb openssl prometheus man-db mandoc plantuml systemd pgbouncer nginx-light clang-tidy-19 shellcheck git jq)
+test_packages=("${packages[@]}" "${site_packages[@]}" "${sanitizer_packages[@]}" chromium librsvg2-bin gdb openssl prometheus man-db mandoc plantuml systemd pgbouncer nginx-light clang-tidy-19 shellcheck git jq)
 
 # The real readers of some formats come from npm; wherever node is from, it is good enough.
 lint_packages=("${packages[@]}" clang-format-19 clang-tidy-19 shellcheck flake8 mypy)
