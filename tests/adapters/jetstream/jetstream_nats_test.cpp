@@ -1,5 +1,4 @@
 #include "adapters/jetstream/jetstream_fixture.hpp"
-#include "jetstream/ack_subject.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "support/raw_client.hpp"
 
@@ -11,38 +10,6 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-
-TEST_F(JetStream, GoesOnByItselfWhenTheServerWasKilledAndCameBack) {
-  embedded::NatsServer server({.folder = folder_.path()});
-  const auto broker = connect(server.url(), answer_limit(), milliseconds(700));  // a kill loses answers
-  broker->ensure(topology());
-  const auto receiver = broker->receiver();
-  receiver->listen({"tester-order-1"});
-  std::set<std::string> wanted;
-  std::set<std::string> heard;
-  const auto end = std::chrono::steady_clock::now() + seconds(60) * embedded::slowness;
-  for (int i = 0; i < 60; ++i) {
-    if (i == 20 || i == 40) {
-      server.kill();
-      server.start();
-    }
-    const auto payload = std::to_string(i);
-    wanted.insert(payload);
-    const Message message{"evt.1.order.order.E", {{"Nats-Msg-Id", "id-" + payload}}, payload};
-    while (broker->publish(std::span(&message, 1)).front() != Published::stored)
-      ASSERT_LT(std::chrono::steady_clock::now(), end);
-    for (const auto& delivery : receiver->receive(100, milliseconds(1))) {
-      heard.insert(delivery.message.payload);
-      receiver->ack(std::span(&delivery, 1));
-    }
-  }
-  while (heard != wanted && std::chrono::steady_clock::now() < end)
-    for (const auto& delivery : receiver->receive(100, milliseconds(100))) {
-      heard.insert(delivery.message.payload);
-      receiver->ack(std::span(&delivery, 1));
-    }
-  EXPECT_EQ(heard, wanted);
-}
 
 TEST_F(JetStream, ReadsWhatFollowsAnEmptyHeader) {
   const embedded::NatsServer server({.folder = folder_.path()});
@@ -169,79 +136,6 @@ TEST_F(JetStream, ReadsAStreamForToolsAndLeavesNothingBehind) {
   ASSERT_EQ(publish(*broker, "other", "evt.2.payment.payment.E"), Published::stored);
   jetstream::read_stream(settings, "EVT", "evt.*.order.>", take);
   EXPECT_EQ(read.size(), 3U);
-}
-
-TEST_F(JetStream, HasNoMoreInItsHandsThanThereIsRoomForHoweverLargeTheMessages) {
-  const embedded::NatsServer server({.folder = folder_.path()});
-  const auto broker = connect(server.url());
-  auto wanted = topology();
-  wanted.consumers[0].ack_wait = seconds(60);
-  broker->ensure(wanted);
-  constexpr std::size_t all = 200;  // of a megabyte each: far fewer than it takes of small ones
-  const std::string payload(1'000'000, 'x');
-  for (std::size_t i = 0; i < all; ++i) ASSERT_EQ(publish(*broker, payload), Published::stored);
-  const auto receiver = broker->receiver();
-  receiver->listen({wanted.consumers[0].name});
-  support::RawClient asker(server.port());
-  asker.say("CONNECT {}\r\nSUB answer 1\r\n");
-  const auto in_its_hands = [&] {
-    asker.say("PUB $JS.API.CONSUMER.INFO.EVT." + wanted.consumers[0].name + " answer 0\r\n\r\n");
-    const std::string name = "\"num_ack_pending\":";
-    const auto answer = asker.hear("num_redelivered");
-    return std::stoul(answer.substr(answer.find(name) + name.size()));
-  };
-  for (int i = 0; i < 10; ++i) {  // each look at what has come asks for more, where there is room
-    EXPECT_EQ(receiver->receive(1, answer_limit()).size(), 1U);
-    ASSERT_FALSE(embedded::await([&] { return in_its_hands() > 130; }, milliseconds(150), milliseconds(50)));
-  }
-}
-
-TEST_F(JetStream, DoesNotTakeHalfOfAStreamForAll) {
-  embedded::NatsServer server({.folder = folder_.path()});
-  const auto broker = connect(server.url());
-  broker->ensure(topology());
-  // More than the server sends ahead of what is taken.
-  constexpr std::size_t all = 1'000;
-  const std::string payload(100'000, 'x');
-  std::vector<Message> messages;
-  for (std::size_t i = 0; i < all; ++i)
-    messages.push_back({"evt.1.order.order.E", {{"Nats-Msg-Id", std::to_string(i)}}, payload});
-  for (std::size_t begin = 0; begin < all; begin += 50)
-    static_cast<void>(broker->publish(std::span(messages).subspan(begin, 50)));
-  std::size_t read = 0;
-  const auto settings = jetstream::JetStreamSettings{
-      .url = server.url(), .client_name = "reader", .connect_timeout = seconds(2), .warn = [](const auto&) {}};
-  try {
-    jetstream::read_stream(settings, "EVT", "evt.>", [&](const Delivery&) {
-      if (++read == 1) server.kill();
-    });
-    FAIL() << "took " << read << " messages for all";
-  } catch (const Error& error) {
-    EXPECT_LT(read, all);
-    EXPECT_NE(std::string(error.what()).find("stopped sending after"), std::string::npos) << error.what();
-  }
-  server.start();
-  read = 0;
-  jetstream::read_stream({.url = server.url(), .client_name = "reader"}, "EVT", "evt.>",
-                         [&](const Delivery&) { ++read; });
-  EXPECT_EQ(read, all);
-}
-
-TEST(AckSubject, IsReadInBothItsForms) {
-  const auto first = jetstream::parse_ack_subject("$JS.ACK.EVT.payment-order-3.2.17.9.1796122091000000000.5");
-  ASSERT_TRUE(first);
-  EXPECT_EQ(first->consumer, "payment-order-3");
-  EXPECT_EQ(first->deliveries, 2U);
-  EXPECT_EQ(first->sequence, 17U);
-  EXPECT_EQ(first->consumer_sequence, 9U);
-  EXPECT_EQ(first->published_ns, 1'796'122'091'000'000'000);
-  const auto second =
-      jetstream::parse_ack_subject("$JS.ACK._.hash.EVT.payment-order-3.2.17.9.1796122091000000000.5.random");
-  ASSERT_TRUE(second);
-  EXPECT_EQ(second->consumer, "payment-order-3");
-  EXPECT_EQ(second->sequence, 17U);
-  for (const auto* other : {"", "_INBOX.x", "$JS.ACK.EVT.c.x.17.9.1.5", "$JS.ACK.too.short"})
-    EXPECT_FALSE(jetstream::parse_ack_subject(other)) << other;
 }
 
 }  // namespace

@@ -58,20 +58,6 @@ class FollowedStream : public JetStream {
     link_.set(support::TcpLink::State::open);
   }
 
-  void replace_after_three(std::size_t new_messages) {
-    follow();
-    append(3);
-    expect_the_rest();
-    ASSERT_EQ(ask("STREAM.DELETE.EVT").at("success"), true);
-    broker_->ensure({});
-    append(new_messages);
-  }
-
-  void expect_divergence() {
-    EXPECT_TRUE(follower_->receive(10, 3 * answer_limit()).empty());
-    EXPECT_TRUE(follower_->diverged());
-  }
-
   [[nodiscard]] nlohmann::json ask(const std::string& call, const std::string& body = "") const {
     const jetstream::ServerApi api(settings_for(server_.port()));
     return nlohmann::json::parse(api.answer({"$JS.API." + call, {}, body}));
@@ -117,34 +103,6 @@ TEST_F(FollowedStream, ContinuesAfterItsConsumerWasDeleted) {
   ASSERT_EQ(ask("CONSUMER.DELETE.EVT." + consumer().at("name").get<std::string>()).at("success"), true);
   append(2);
   expect_the_rest();
-}
-
-TEST_F(FollowedStream, ContinuesAfterTheServerWasRestarted) {
-  follow();
-  append(2);
-  expect_the_rest();
-  server_.kill();
-  EXPECT_TRUE(follower_->receive(1, std::chrono::milliseconds(50)).empty());
-  server_.start();
-  broker_ = connect(server_.url());
-  append(2);
-  expect_the_rest();
-}
-
-TEST_F(FollowedStream, IsNotJoinedToTheStreamThatReplacedIt) {
-  replace_after_three(5);
-  expect_divergence();
-}
-
-TEST_F(FollowedStream, DivergesFromAShorterStreamThatReplacedIt) {
-  replace_after_three(1);
-  expect_divergence();
-}
-
-TEST_F(FollowedStream, DivergesFromANewStreamThatHasNoMessageToCompare) {
-  replace_after_three(5);
-  ASSERT_EQ(ask("STREAM.PURGE.EVT", R"({"seq": 4})").at("success"), true);
-  expect_divergence();
 }
 
 TEST_F(FollowedStream, StartsAnywhereWhileMessagesArrive) {

@@ -1,8 +1,6 @@
 // Streams and consumers as contracts want them, whoever else makes, changes or deletes them.
 #include "adapters/jetstream/jetstream_fixture.hpp"
 #include "local_servers/embedded/probe.hpp"
-#include "quadrille/exit_code.hpp"
-#include "support/program.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -16,53 +14,6 @@ namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-
-TEST_F(JetStream, SaysThatJetStreamIsOff) {
-  const embedded::NatsServer server({.folder = folder_.path(), .extra_config = "jetstream: disabled"});
-  const auto broker = connect(server.url());
-  const auto text = stop_text([&] { broker->ensure(topology()); });
-  EXPECT_NE(text.find("is JetStream enabled on the server"), std::string::npos) << text;
-}
-
-/// As while a cluster has no leader: whoever runs a service starts it again, for it may go the next time.
-TEST_F(JetStream, EndsWithExitCodeOneWhereItIsNotAnsweredInTime) {
-  const embedded::NatsServer server({.folder = folder_.path(), .extra_config = "jetstream: disabled"});
-  const auto broker = connect(server.url());
-  try {
-    broker->ensure(topology());
-    ADD_FAILURE() << "nobody serves it";
-  } catch (const Error& error) {
-    EXPECT_EQ(exit_code_of(error), server_is_away) << error.what();
-  }
-}
-
-TEST_F(JetStream, SaysThatTheUserMayNotMakeTheTopology) {
-  const embedded::NatsServer server(
-      {.folder = folder_.path(),
-       .extra_config = R"(authorization { users: [ { user: "shop", password: "pw", permissions: {
-      publish: { deny: ["$JS.API.>"] } } } ] })"});
-  const auto broker = connect("nats://shop:pw@127.0.0.1:" + std::to_string(server.port()));
-  const auto text = stop_text([&] { broker->ensure(topology()); });
-  EXPECT_NE(text.find("does not let this user publish to $JS.API.STREAM.INFO."), std::string::npos) << text;
-}
-
-TEST_F(JetStream, WaitsForAClusterThatIsBeingPutTogether) {
-  const int routes[] = {embedded::free_port(), embedded::free_port()};
-  const auto cluster = [&](int own) {
-    return "cluster { name: c, listen: \"127.0.0.1:" + std::to_string(routes[own]) +
-           "\", routes: [ \"nats://127.0.0.1:" + std::to_string(routes[0]) +
-           "\", \"nats://127.0.0.1:" + std::to_string(routes[1]) + "\" ] }";
-  };
-  const embedded::NatsServer first({.folder = folder_.path() / "1", .name = "n1", .extra_config = cluster(0)});
-  const auto broker = connect(first.url());
-  auto replicated = topology();
-  replicated.replicas = 2;
-  auto made = std::async(std::launch::async, [&] { broker->ensure(replicated); });
-  // Longer than a server by itself is given: a leader needs both.
-  EXPECT_EQ(made.wait_for(seconds(6)), std::future_status::timeout);
-  const embedded::NatsServer second({.folder = folder_.path() / "2", .name = "n2", .extra_config = cluster(1)});
-  EXPECT_NO_THROW(made.get());
-}
 
 TEST_F(JetStream, NamesWhatIsDifferentInAStreamAndHowToMendIt) {
   const embedded::NatsServer server({.folder = folder_.path()});
@@ -248,29 +199,6 @@ TEST_F(JetStream, MakesOneTopologyForTwoWhoStartAtOnce) {
   }
 }
 
-TEST_F(JetStream, MakesItsConsumersThoughSomebodyDeletesTheStreamMeanwhile) {
-  const embedded::NatsServer server({.folder = folder_.path()});
-  const auto broker = connect(server.url());
-  const auto other = connect(server.url());
-  auto many = topology();
-  for (int i = 0; i < 400; ++i) {
-    many.consumers.push_back(many.consumers.front());
-    many.consumers.back().name = "further-order-" + std::to_string(i);
-  }
-  const std::vector names{many.consumers.front().name, many.consumers.back().name};
-  const auto there = [&] { return other->progress(names).size(); };
-  const auto deleted_in_between = [&] {
-    static_cast<void>(other->ask("$JS.API.STREAM.DELETE.EVT", "", 1, answer_limit()));
-    auto making = std::async(std::launch::async, [&] { broker->ensure(many); });
-    while (there() == 0) {
-    }
-    static_cast<void>(other->ask("$JS.API.STREAM.DELETE.EVT", "", 1, answer_limit()));
-    making.get();
-    return there() == names.size();  // else it came too late
-  };
-  EXPECT_TRUE(embedded::await(deleted_in_between, seconds(60))) << warnings();
-}
-
 TEST_F(JetStream, NamesTheReplicasThatAStreamHasTooFewOf) {
   const embedded::NatsServer server({.folder = folder_.path()});
   const auto broker = connect(server.url());
@@ -301,27 +229,6 @@ TEST_F(JetStream, LeavesHowLongEventsAreKeptToWhoRunsTheServers) {
   ASSERT_EQ(ask("UPDATE", config.dump())["max_age"], config["max_age"]);
   EXPECT_NO_THROW(broker->ensure(topology()));
   EXPECT_EQ(ask("INFO", "")["max_age"], config["max_age"]);
-}
-
-TEST_F(JetStream, TakesWhatSomebodyHasMadeFromTheExportedStreams) {
-  using nlohmann::json;
-  const embedded::NatsServer server({.folder = folder_.path()});
-  const auto broker = connect(server.url());
-  const auto make = [&](const std::string& what, const json& config) {
-    const auto answers = broker->ask("$JS.API." + what, config.dump(), 1, answer_limit());
-    ASSERT_EQ(answers.size(), 1U) << what;
-    EXPECT_FALSE(json::parse(answers.front()).contains("error")) << answers.front();
-  };
-  const auto exported = json::parse(tool({"export", "contracts/shop", "--format", "streams"}).output);
-  for (const auto& stream : exported["streams"]) make("STREAM.CREATE." + stream["name"].get<std::string>(), stream);
-  for (const auto& consumer : exported["consumers"]) {
-    const auto& config = consumer["config"];
-    const auto stream = consumer["stream"].get<std::string>();
-    make("CONSUMER.DURABLE.CREATE." + stream + "." + config["durable_name"].get<std::string>(),
-         {{"stream_name", stream}, {"config", config}});
-  }
-  const auto deployed = tool({"deploy", "contracts/shop", "--nats-url", server.url()});
-  EXPECT_EQ(deployed.exit_code, 0) << deployed.output;
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ inline void PrintTo(RelayUnderTest kind, std::ostream* out) {
 }
 
 /// Relays over a real PostgreSQL, with a broker that a test scripts.
-class RelayBench : public ::testing::Test, public runtime::Stopper {
+class RelayOnServers : public ::testing::Test, public runtime::Stopper {
  protected:
   static constexpr std::chrono::seconds patience{60};
   /// Longer than any pause: a relay whose lease has run out publishes again what it had not removed.
@@ -57,7 +57,7 @@ class RelayBench : public ::testing::Test, public runtime::Stopper {
 
   /// A process of the participant: its own connections, and the right to relay if it can get it.
   struct Instance {
-    Instance(RelayBench& test, RelayUnderTest kind, const std::string& owner, Broker& broker)
+    Instance(RelayOnServers& test, RelayUnderTest kind, const std::string& owner, Broker& broker)
         : store(postgres::connect(test.database_settings())),
           source(test.make_source(kind, *store)),
           leases(*store, test.log_, owner, {runtime::Relay::lease_name}, lease_time),
@@ -179,7 +179,7 @@ class RelayBench : public ::testing::Test, public runtime::Stopper {
 };
 
 /// Every promise of a relay, on every source.
-class RelayContract : public RelayBench, public ::testing::WithParamInterface<RelayUnderTest> {
+class RelayContract : public RelayOnServers, public ::testing::WithParamInterface<RelayUnderTest> {
  protected:
   /// A relay that is at work; one that tails does so by the log.
   std::unique_ptr<Instance> working(const std::string& owner = "one") {

@@ -166,7 +166,7 @@ TEST_P(RelayContract, LeavesNothingBehindWhenItStops) {
 INSTANTIATE_TEST_SUITE_P(Relays, RelayContract, ::testing::Values(RelayUnderTest::polling, RelayUnderTest::log_tailing),
                          ::testing::PrintToStringParamName());
 
-class RelaySwitch : public RelayBench {};
+class RelaySwitch : public RelayOnServers {};
 
 TEST_F(RelaySwitch, LosesNothingInEitherDirectionUnderTraffic) {
   std::jthread traffic([this](const std::stop_token& stopping) {

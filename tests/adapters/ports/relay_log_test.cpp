@@ -17,7 +17,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-class LogTailing : public RelayBench {
+class LogTailing : public RelayOnServers {
  protected:
   std::unique_ptr<Instance> working() {
     auto instance = start(RelayUnderTest::log_tailing);

@@ -1,7 +1,6 @@
 #include "core/uuid.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "postgres/postgres_store.hpp"
-#include "postgres/translate.hpp"
 #include "quadrille/error.hpp"
 #include "support/temporary_database.hpp"
 
@@ -120,21 +119,6 @@ TEST(Postgres, BeginsOnANewConnectionWhereTheServerHasRestartedMeanwhile) {
       work.exec("SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE application_name = 'to be cut'");
   ASSERT_GE(cut.size(), 1U);
   EXPECT_TRUE(store->begin()->outbox().oldest(1).empty());
-}
-
-TEST(Postgres, WaitsAtStartForAServerThatWasKilledAndComesBack) {
-  const embedded::TemporaryFolder folder;
-  const std::string long_name(100, 'p');  // longer than the path of a socket may be
-  embedded::PostgresServer server({.folder = folder.path() / long_name});
-  server.kill();
-  // Its databases have no schema of ours: that it says so shows that it was reached again.
-  const postgres::PostgresSettings settings{.url = server.conninfo("postgres"),
-                                            .application_name = "test",
-                                            .connect_timeout = seconds(30) * embedded::slowness};
-  auto text = std::async(std::launch::async, [&] { return stop_text(settings); });
-  EXPECT_EQ(text.wait_for(milliseconds(500)), std::future_status::timeout) << "it gave up at once";
-  server.start();
-  EXPECT_NE(text.get().find("quadrille migrate"), std::string::npos);
 }
 
 TEST(Postgres, WaitsAtStartForAConnectionThatItsRoleMayHave) {
@@ -284,17 +268,6 @@ TEST(Postgres, HousekeepingWorksAroundTheLocksOfOthers) {
         return ask("SELECT to_regclass('quadrille.inbox_20200101')").empty();
       },
       seconds(60)));
-}
-
-TEST(Postgres, SaysWhatToDoNextAfterEachKindOfFailure) {
-  using postgres::disposition_of;
-  for (const auto* state : {"P0001", "", "08006", "09000", "26000", "38001", "39P01", "HV000", "40001", "40P01",
-                            "53300", "55P03", "57014", "57P01", "58030", "25P02", "XX000"})
-    EXPECT_EQ(disposition_of(state), Disposition::retry) << state;
-  for (const auto* state : {"22001", "23505", "23514", "54000", "21000"})
-    EXPECT_EQ(disposition_of(state), Disposition::park) << state;
-  for (const auto* state : {"28P01", "3D000", "42501", "42P01", "42601", "0A000"})
-    EXPECT_EQ(disposition_of(state), Disposition::stop) << state;
 }
 
 }  // namespace

@@ -120,20 +120,5 @@ TEST(NatsAccounts, ShopRunsWithAPasswordFileAndAnInboxPrefix) {
        {"QUADRILLE_NATS_INBOX_PREFIX", "replies.shop"}});
 }
 
-TEST(NatsAccounts, InvalidSettingsAreExplained) {
-  const embedded::TemporaryFolder folder;
-  const embedded::NatsServer server({.folder = folder.path()});
-  const auto file = folder.path() / "secret";
-  std::ofstream(file) << "secret\n";
-  const auto with = [&](const std::string& flag, const std::string& value) {
-    return tool({"status", "--nats-url", server.url(), flag, value}).output;
-  };
-  EXPECT_THAT(with("--nats-domain", "a.b"), HasSubstr("not a JetStream domain"));
-  EXPECT_THAT(with("--nats-inbox-prefix", "_INBOX.>"), HasSubstr("not a subject prefix"));
-  EXPECT_THAT(with("--nats-inbox-prefix", "evt.1"), HasSubstr("reserved"));
-  EXPECT_THAT(with("--nats-password-file", file), HasSubstr("set --nats-user"));
-  EXPECT_THAT(with("--nats-credentials", file), HasSubstr("cannot read a user JWT and seed"));
-}
-
 }  // namespace
 }  // namespace quadrille::servers

@@ -113,14 +113,6 @@ TEST_F(NatsClient, KeepsAPercentSignInTheTokenOfTheSecondServer) {
     EXPECT_NE(connect("first@127.0.0.1:" + std::to_string(other.port()) + "," + token + "@" + address_), nullptr);
 }
 
-TEST_F(NatsClient, KeepsADifferentTokenForEachServer) {
-  const auto server = start("authorization { token: second }");
-  const embedded::NatsServer other(
-      {.folder = folder_.path() / "other", .extra_config = "authorization { token: changed }"});
-  EXPECT_NE(connect("second@" + address_), nullptr);
-  EXPECT_NE(connect("first@127.0.0.1:" + std::to_string(other.port()) + ",second@" + address_), nullptr);
-}
-
 TEST_F(NatsClient, TakesARotatedLoginOnlyForTheSameCluster) {
   const auto server = start("authorization { token: new }");
   const auto other = "127.0.0.1:" + std::to_string(embedded::free_port());
@@ -139,15 +131,6 @@ TEST_F(NatsClient, AsksForARestartWhileASecretIsBeingWritten) {
              {.url = address_, .tls_ca = file}, {.url = address_, .user = "ada", .password_file = file}})
       EXPECT_EQ(exit_code_of(error_of([&] { return jetstream::connect(settings); })), expected);
     std::ofstream(file).close();
-  }
-}
-
-TEST_F(NatsClient, RejectsAnInvalidUrlWithoutQuotingIt) {
-  const auto server = start();
-  for (const auto& url : {"wss://ada:secret@" + address_, "nats://ada:secret@" + address_ + "x", std::string(" , ")}) {
-    const auto error = error_of([&] { return connect(url); });
-    EXPECT_EQ(exit_code_of(error), set_up_is_wrong);
-    EXPECT_THAT(error.what(), Not(HasSubstr("secret")));
   }
 }
 

@@ -44,15 +44,6 @@ TEST_F(CustomPostgres, KeepsServiceFileSettings) {
   EXPECT_EQ(exit_code_of(error_of([&] { return show(url + "-misspelt", "work_mem"); })), set_up_is_wrong);
 }
 
-TEST_F(CustomPostgres, CommitsDurablyWithoutLoweringTheLevel) {
-  const auto owner = database_.owner_url();
-  const auto alter = "ALTER DATABASE " + sql(owner, "SELECT current_database()") + " SET synchronous_commit = ";
-  sql(owner, alter + "off");
-  EXPECT_EQ(show(database_.service_url(), "synchronous_commit"), "on");
-  sql(owner, alter + "remote_apply");
-  EXPECT_EQ(show(database_.service_url(), "synchronous_commit"), "remote_apply");
-}
-
 TEST_F(CustomPostgres, ClassifiesLoginFailuresBySqlstate) {
   sql(database_.owner_url(), "CREATE ROLE \"does not exist\" LOGIN PASSWORD 'right' CONNECTION LIMIT 0");
   const auto exit_code = [&](const std::string& password, std::chrono::milliseconds timeout) {

@@ -1,3 +1,4 @@
+#include "runtime/http_api/event_fields.hpp"
 #include "system/http_api/stall.hpp"
 
 #include <gmock/gmock.h>
@@ -18,11 +19,6 @@ class PreferWait : public Stall {
     EXPECT_EQ(body_of(response.get_header_value("Location")), body);
     EXPECT_EQ(body.erase("saga_id"), 1U);
     return body;
-  }
-
-  void expect_no_start(const std::string& reason) {
-    EXPECT_THAT([&] { start(); }, ::testing::ThrowsMessage<quadrille::Error>(::testing::HasSubstr(reason)));
-    stop();
   }
 };
 
@@ -53,13 +49,18 @@ TEST_F(PreferWait, ReturnsNoFieldOfAnOlderClassUntilItsAuthorChoosesIt) {
 }
 
 TEST_F(PreferWait, AWrongChoiceOfFieldsStopsTheStart) {
+  const auto fails_with = [](const std::string& reason) {
+    return ::testing::ThrowsMessage<quadrille::Error>(::testing::HasSubstr(reason));
+  };
+  const quadrille::runtime::Part part(counter_);
   for (const std::string name : {"raeson", "", "reason.text", "earlier.country"}) {
     edge_.end_event<Refused>({name});
-    expect_no_start("end_event<stall.Refused>: '" + name + "' is no field of it");
+    EXPECT_THAT([&] { quadrille::runtime::check_end_events(part, edge_); },
+                fails_with("end_event<stall.Refused>: '" + name + "' is no field of it"));
   }
   edge_.end_event<Refused>({});
   edge_.end_event<Placed>({"id"});
-  expect_no_start("end_event<stall.Placed>: name an event that ends a saga of counter");
+  EXPECT_THAT([&] { start(); }, fails_with("end_event<stall.Placed>: name an event that ends a saga of counter"));
 }
 
 }  // namespace

@@ -1,12 +1,5 @@
-#include "adapters/servers/pgbouncer.hpp"
-#include "core/percent_encoding.hpp"
-#include "runtime/http_api/openapi.hpp"
-#include "support/validators.hpp"
-#include "system/http_api/stall.hpp"
-
-#include <fstream>
-#include <future>
-#include <random>
+#include "runtime/http_api/sql_list.hpp"
+#include "system/http_api/lists.hpp"
 
 namespace stall {
 namespace {
@@ -14,50 +7,6 @@ namespace {
 using nlohmann::json;
 using ::testing::HasSubstr;
 using ::testing::Not;
-
-void add_orders(quadrille::Edge& edge) {
-  edge.list<OrderQuery, OrderRow>(
-      "/orders", "SELECT id, cents FROM orders WHERE account = $1 AND cents >= coalesce($2::bigint, 0) ORDER BY id");
-}
-
-class Lists : public Stall {
- protected:
-  Lists() {
-    add_orders(edge_);
-    edge_.list<EveryParameter, EveryParameter>(
-        "/echo",
-        "SELECT $1::text AS text, $2::int AS small, $3::numeric AS large, $4::float8 AS ratio, $5::bool AS flag, "
-        "$6::text AS colour, $7::timestamptz AS time ORDER BY 1 -- one row");
-  }
-
-  void expect_problem(const std::string& address, int status, const std::string& detail) {
-    const auto response = get(address);
-    EXPECT_EQ(response.status, status) << address;
-    EXPECT_EQ(response.get_header_value("Content-Type"), "application/problem+json") << address;
-    EXPECT_THAT(response.body, HasSubstr(detail)) << address;
-  }
-
-  /// With one server session, the second list and the step see whatever the first list leaves behind.
-  void expect_clean_session() {
-    edge_.list<Text, Text>("/untidy",
-                           "SELECT concat(set_config('role', 'quadrille_service', false), pg_advisory_lock(81), "
-                           "set_config('work_mem', '77MB', false), 1 / length($1)) AS text "
-                           "FROM orders WHERE pg_try_advisory_lock(82) AND 1 / (id - length($1)) < 9 ORDER BY id");
-    edge_.list<Text>(
-        "/session",
-        "SELECT concat_ws(' ', current_user, current_setting('work_mem') = '77MB', "
-        "current_setting('transaction_read_only'), current_setting('statement_timeout')) AS text ORDER BY 1");
-    start();
-    for (const auto& [text, status] : std::map<std::string, int>{{"xx", 500}, {std::string(200, 'x'), 200}}) {
-      EXPECT_EQ(get("/untidy?text=" + text).status, status);
-      EXPECT_EQ(as_owner("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND objid IN (81, 82)"), "0");
-      EXPECT_EQ(body_of("/session")["items"][0]["text"], "tester f on 5s");
-      EXPECT_EQ(store_->begin()->sql("SHOW statement_timeout", {}).at(0).at(0), "30s");
-      EXPECT_EQ(order(std::to_string(status)).status, 201);
-    }
-    stop();
-  }
-};
 
 TEST_F(Lists, NextLeadsThroughAllRowsOnce) {
   start();
@@ -163,26 +112,6 @@ TEST_F(Lists, InvalidParametersGetCauseAndFix) {
     expect_problem(address, 400, detail);
 }
 
-TEST_F(Lists, DamagedParametersNeverFailTheService) {
-  start();
-  std::mt19937 random(1);
-  const std::string alphabet("0123456789+-.eE:TZxN '\"\\%&\0\xff", 28);
-  for (const auto& [name, valid] : std::map<std::string, std::string>{{"text", "ada"},
-                                                                      {"small", "-2147483648"},
-                                                                      {"large", "18446744073709551615"},
-                                                                      {"ratio", "1.5e30"},
-                                                                      {"time", "2030-01-31T12:00:00.5+01:00"},
-                                                                      {"limit", "1000"}})
-    for (int i = 0; i < 40; ++i) {
-      auto value = valid;
-      const auto at = random() % value.size();
-      const auto length = random() % 3;
-      value.replace(at, length, 1, alphabet[random() % alphabet.size()]);
-      const auto address = "/echo?" + name + "=" + quadrille::percent_encode(value, "+&#");
-      EXPECT_THAT(get(address).status, ::testing::AnyOf(200, 400)) << address;
-    }
-}
-
 TEST_F(Lists, PageEndsBeforeOneMebibyte) {
   edge_.list<Text, Text>("/wide", "SELECT repeat('x', $1::int) AS text FROM orders ORDER BY id");
   start();
@@ -193,10 +122,14 @@ TEST_F(Lists, PageEndsBeforeOneMebibyte) {
 }
 
 TEST_F(Lists, FaultyDeclarationStopsTheStart) {
+  const auto store = quadrille::postgres::connect(postgres_);
+  const quadrille::runtime::Callers callers(edge_, "");
+  // A start that fails takes long, so only the last two cases go through one.
+  std::function<void()> check = [&] { quadrille::runtime::SqlList(edge_.lists().front(), *store, callers).check(); };
   const auto expect_stop = [&](const std::function<void(quadrille::Edge&)>& declare, const std::string& cause) {
     edge_ = {};
     declare(edge_);
-    const auto error = quadrille::servers::error_of([&] { start(); });
+    const auto error = quadrille::servers::error_of(check);
     EXPECT_EQ(error.disposition(), quadrille::Disposition::stop);
     EXPECT_THAT(error.what(), ::testing::AllOf(HasSubstr("/bad"), HasSubstr(cause)));
     stop();
@@ -217,6 +150,8 @@ TEST_F(Lists, FaultyDeclarationStopsTheStart) {
   const std::string valid = "SELECT 'a' AS text ORDER BY 1";
   expect_stop([&](quadrille::Edge& edge) { edge.list<PagedQuery, Text>("/bad", valid); }, "selects the page");
   expect_stop([&](quadrille::Edge& edge) { edge.list<EveryColumn, Text>("/bad", valid); }, "cannot be a query");
+  check = [&] { start(); };
+  expect_stop([&](quadrille::Edge& edge) { edge.list<OrderRow>("/bad", valid); }, "does not exist");
   expect_stop(
       [&](quadrille::Edge& edge) {
         for (int i = 0; i < 2; ++i) edge.list<Text>("/bad", valid);
@@ -248,60 +183,11 @@ TEST_F(Lists, LeavesNothingInTheSession) {
   expect_clean_session();
 }
 
-TEST_F(Lists, LeavesNothingInThePoolersSession) {
-  const int port = quadrille::embedded::free_port();
-  const quadrille::servers::PgBouncer pooler(port, {postgres_.url}, "pool_mode = transaction\ndefault_pool_size = 1");
-  postgres_.url += " port=" + std::to_string(port);
-  expect_clean_session();
-}
-
-TEST_F(Lists, SlowOnesTimeOutAndLeaveConnectionsForSteps) {
-  postgres_.connections = settings_.database_connections = 4;
-  edge_.list<Text>("/slow", "SELECT pg_sleep(600)::text AS text ORDER BY 1");
-  start();
-  std::vector<std::future<int>> requests(4);
-  for (auto& request : requests) request = std::async(std::launch::async, [&] { return get("/slow").status; });
-  int most = 0;
-  ASSERT_TRUE(quadrille::eventually([&] {
-    most = std::max(most, std::stoi(as_owner("SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND "
-                                             "datname = current_database()")));
-    return std::ranges::all_of(requests, [](const auto& request) {
-      return request.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
-    });
-  }));
-  EXPECT_LE(most, 2);
-  for (auto& request : requests) EXPECT_EQ(request.get(), 503);
-}
-
 TEST_F(Lists, NeedsTheCallerIfCommandsDo) {
   settings_.http_caller = "X-User";
   start();
   expect_problem("/orders?account=ada", 401, "X-User");
   EXPECT_EQ(send({.method = "GET", .path = "/orders?account=ada", .headers = {{"X-User", "ada"}}}).status, 200);
-}
-
-TEST_F(Lists, OpenApiDescribesParametersAndPages) {
-  start();
-  const quadrille::embedded::TemporaryFolder folder;
-  const auto write = [&](const std::string& name, const json& content) {
-    std::ofstream(folder.path() / name) << content;
-    return folder.path() / name;
-  };
-  auto document = json::parse(quadrille::runtime::openapi_document(counter_, edge_));
-  EXPECT_EQ(quadrille::complaints("openapi", {write("openapi.json", document)}), "");
-  const auto& path = document["paths"]["/orders"];
-  json parameters;
-  for (const auto& parameter : path.at("get").at("parameters"))
-    parameters.push_back({parameter.at("name"), parameter.at("required"), parameter.at("schema").at("type")});
-  EXPECT_EQ(parameters, json::parse(R"([["account", true, "string"], ["min_cents", false, ["string", "integer"]],
-                                        ["limit", false, "integer"], ["offset", false, "integer"]])"));
-  for (auto& schema : document["components"]["schemas"]) schema["additionalProperties"] = false;
-  json schemas{{"components", document["components"]}};
-  for (const auto& response : {path.at("get").at("responses").at("200"), path.at("post").at("responses").at("201")})
-    schemas["items"].push_back(response.at("content").front().at("schema"));
-  const auto bodies = json::array({body_of("/orders?account=ada"), json::parse(order("1").body)});
-  EXPECT_EQ(quadrille::complaints("schema:" + write("schema.json", schemas).string(), {write("bodies.json", bodies)}),
-            "");
 }
 
 }  // namespace

@@ -1,11 +1,11 @@
 #include "runtime/service/store_clock.hpp"
 
 #include "memory/memory_store.hpp"
+#include "support/eventually.hpp"
 
 #include <gtest/gtest.h>
 
 #include <atomic>
-#include <thread>
 
 namespace quadrille::runtime {
 namespace {
@@ -26,12 +26,11 @@ TEST(StoreClockTest, GoesByTheClockOfTheStore) {
   OtherClock theirs;
   memory::MemoryStore store(theirs);
   const StoreClock clock(store, 1ms);
-  const auto ahead = [&] { return clock.now() - theirs.now(); };
-  EXPECT_LT(std::chrono::abs(ahead()), 500ms);
+  const auto agrees = [&] { return std::chrono::abs(clock.now() - theirs.now()) < 500ms; };
+  EXPECT_GT(clock.now(), system_clock().now() + 71h);
+  EXPECT_TRUE(eventually(agrees));
   theirs.set_ahead(72h + 900ms);
-  const auto end = std::chrono::steady_clock::now() + 20s;
-  while (std::chrono::abs(ahead()) > 500ms && std::chrono::steady_clock::now() < end) std::this_thread::sleep_for(1ms);
-  EXPECT_LT(std::chrono::abs(ahead()), 500ms) << "it follows";
+  EXPECT_TRUE(eventually(agrees)) << "it follows";
 }
 
 }  // namespace

@@ -143,7 +143,7 @@ TEST(Vitals, AnswersWith503AndTheReasonWhenALoopHangsOrLeasesAreLost) {
   const auto live = client.Get("/live");
   ASSERT_TRUE(live);
   EXPECT_EQ(live->status, 503);
-  EXPECT_THAT(live->body, testing::ContainsRegex("the timer worker has made no progress for 36[0-9][0-9] s"));
+  EXPECT_THAT(live->body, ::testing::ContainsRegex("the timer worker has made no progress for 36[0-9][0-9] s"));
   const auto end = std::chrono::steady_clock::now() + seconds(20);
   httplib::Result ready = client.Get("/ready");
   while (ready->status == 200 && std::chrono::steady_clock::now() < end) ready = client.Get("/ready");
