@@ -46,6 +46,15 @@ quadrille_contract(bazaar_contract PROTOS rerun/bazaar.proto IMPORT_DIR rerun)
 quadrille_tests(rerun_tests IN tools_test
   SOURCES rerun/prediction_test.cpp ../support/patterns/mix_store.cpp
   DEPS quadrille::cases quadrille::memory quadrille::orchestrated_shop quadrille::rerun quadrille::testing bazaar_contract)
+quadrille_tests(scripted_rerun_tests IN tools_test
+  SOURCES replay/description_test.cpp rerun/effects_test.cpp rerun/incomplete_case_test.cpp
+          rerun/report_text_test.cpp rerun/to_test_text_test.cpp rerun/varied_webhook_test.cpp
+  DEPS quadrille::cases quadrille::memory quadrille::provider quadrille::replay quadrille::rerun quadrille::testing bazaar_contract
+       nlohmann_json::nlohmann_json)
+# These need PostgreSQL.
+quadrille_tests(database_rerun_tests IN ports_test
+  SOURCES rerun/own_tables_test.cpp ../support/patterns/mix_store.cpp
+  DEPS quadrille::cases quadrille::memory quadrille::postgres quadrille::rerun quadrille::testing bazaar_contract)
 quadrille_contract(pager_contract PROTOS pager/pager/v1/pager.proto IMPORT_DIR pager)
 
 # The checkout asks for money and stock at once, and may remember little.

@@ -1,0 +1,215 @@
+// How a rerun answers and compares the calls, takes and failures of a step.
+#include "quadrille/provider.hpp"
+#include "quadrille/testing/provider.hpp"
+#include "unit/rerun/scripted_bazaar.hpp"
+
+namespace bazaar::scripted {
+namespace {
+
+using quadrille::Disposition;
+using quadrille::rerun::Rerunner;
+
+class RerunEffects : public ScriptedBazaar {
+ protected:
+  std::string changed(const Script& before, const Script& now) { return outline(ship_.run(record_ship(before, now))); }
+
+  Rerunner ship_{shipping_};
+};
+
+TEST_F(RerunEffects, AreDifferentIfOneIsOmittedAddedOrMoved) {
+  const std::string different = "Ship different: Shipped -> Shipped | ";
+  EXPECT_EQ(changed({take(2), ask("rate")}, {take(2), ask("rate", refusal)}), "Ship same: Shipped -> Shipped");
+  EXPECT_EQ(changed({take(2), give(1), give(3)}, {take(2)}), different + "- add(stock, 1) | - add(stock, 3)");
+  EXPECT_EQ(changed({take(2)}, {take(2), give(1)}), different + "+ add(stock, 1)");
+  EXPECT_EQ(changed({ask("rate"), give(1), give(2)}, {give(2), give(1), ask("rate")}),
+            different + "~ add(stock, 2) now precedes outside(rate)");
+}
+
+TEST_F(RerunEffects, AChangedTakeIsGrantedUnlessTheRecordHasARefusedOne) {
+  const std::string open =
+      " | unchecked whether a new or changed add finds enough of its resource available; assumed: ";
+  const std::string instead = "Ship different: Shipped -> Shipped | - add(stock, -2) | + add(stock, ";
+  EXPECT_EQ(changed({take(2)}, {take(1)}), instead + "-1)");
+  EXPECT_EQ(changed({take(2)}, {take(3)}), instead + "-3)" + open + "yes");
+  EXPECT_EQ(changed({take(9)}, {take(9)}), "Ship same: Refused -> Refused");
+  EXPECT_EQ(changed({take(9)}, {take(1)}),
+            "Ship different: Refused -> Refused | - add(stock, -9) | + add(stock, -1)" + open + "no");
+  EXPECT_EQ(changed({refusal}, {take(9), refusal}),
+            "Ship different: Refused -> Refused | + add(stock, -9)" + open + "yes");
+}
+
+TEST_F(RerunEffects, AreSummedUnlessTheirStepRefusesOrThrows) {
+  const auto sums = [&](const Script& script) {
+    return quadrille::casefile::sums_text(ship_.run(record_ship(script, script)));
+  };
+  EXPECT_EQ(sums({take(4), give(1)}), "  at the end    stock  held 0, taken 0, added -3\n");
+  EXPECT_EQ(sums({take(4), take(2)}), "");
+  EXPECT_EQ(sums({take(4), fail()}), "");
+  const auto report = ship_.run(record_ship({take(4), take(2)}, {take(4), take(2)}));
+  std::vector<std::pair<std::int64_t, bool>> wanted;
+  for (const auto& one : report.run().at(0).wanted()) wanted.emplace_back(one.amount(), one.granted());
+  EXPECT_THAT(wanted, ::testing::ElementsAre(::testing::Pair(4, true), ::testing::Pair(2, false)));
+}
+
+TEST_F(RerunEffects, AChangedRequestGetsTheAnswerOfOneOfItsKindAsAGuess) {
+  const std::string replaced = " | - outside(rate A) | + outside(rate B)";
+  const std::string guess = " | unchecked the answer to a changed request; the recorded request's answer is used";
+  const std::string stopped = " | needs the answer to an outside call";
+  EXPECT_EQ(changed({ask("rate A", refusal)}, {ask("rate B")}),
+            "Ship different: Refused -> Refused" + replaced + guess);
+  EXPECT_EQ(changed({ask("rate A")}, {ask("size A")}),
+            "Ship different: Shipped -> could not be checked | - outside(rate A) | + outside(size A)" + stopped);
+  EXPECT_EQ(changed({ask("rate A")}, {ask("rate B"), ask("rate C")}),
+            "Ship different: Shipped -> could not be checked" + replaced + " | + outside(rate C)" + stopped + guess);
+  EXPECT_EQ(changed({ask("rate A", fail())}, {ask("rate B")}),
+            "Ship different: an error -> could not be checked" + replaced + stopped);
+  EXPECT_EQ(changed({ask("rate A")}, {ask("rate B"), fail()}),
+            "Ship different: Shipped -> could not be checked" + replaced +
+                " | needs the answer to a changed request; with a guess, the step throws: no carrier" + guess);
+}
+
+TEST_F(RerunEffects, ANewCallGetsAnEmptyAnswerOnlyForATest) {
+  std::string text;
+  auto one = record_ship({}, {[&](Step& step) {
+                           text = step.read("name", [] { return std::string("real"); });
+                           return step.read("count", [] { return 7; }) == 0;
+                         }});
+  one.mutable_header()->set_for_test(true);
+  EXPECT_TRUE(ship_.run(one).run().at(0).stopped()) << "an older tool cannot tell a made-up answer";
+  one.mutable_header()->set_takes_any_field(true);
+  EXPECT_EQ(
+      outline(ship_.run(one)),
+      "Ship different: Shipped -> Shipped | + outside(name) | + outside(count) | unchecked the answer to a new call; "
+      "the test gives it an empty one, which you can replace in .outside()");
+  EXPECT_EQ(text, "{}");
+}
+
+TEST_F(RerunEffects, AFailureIsNewRepairedOrTheSame) {
+  EXPECT_EQ(changed({}, {fail()}), "Ship new error: Shipped -> an error | throws no carrier");
+  EXPECT_EQ(changed({fail()}, {}), R"(Ship different: an error -> Shipped | + Shipped {"id":"1"})");
+  EXPECT_EQ(changed({fail()}, {fail()}), "Ship same: an error -> an error | throws no carrier");
+  EXPECT_EQ(changed({give(1), fail()}, {fail()}),
+            "Ship different: an error -> an error | throws no carrier | - add(stock, 1)");
+}
+
+TEST_F(RerunEffects, ARecordedExceptionIsThrownAgainWithItsType) {
+  std::string caught;
+  const auto catching = [&](const Action& answer) -> Action {
+    return [&, answer](Step& step) {
+      try {
+        return ask("rate", answer)(step);
+      } catch (const std::exception& error) {
+        const auto* ours = dynamic_cast<const quadrille::Error*>(&error);
+        caught = ours == nullptr ? "other" : ours->disposition() == Disposition::retry ? "retry" : "park";
+        if (typeid(error) == typeid(quadrille::Unknown)) caught = "unknown";
+        if (typeid(error) == typeid(quadrille::NotYet)) caught = "not yet";
+        throw;
+      }
+    };
+  };
+  const std::map<std::string, Action> answers{{"park", fail()},
+                                              {"retry", throws(quadrille::Error(Disposition::retry, "busy"))},
+                                              {"unknown", throws(quadrille::Unknown("silence"))},
+                                              {"not yet", throws(quadrille::NotYet("closed"))},
+                                              {"other", throws(std::out_of_range("no such rate"))}};
+  for (const auto& [kind, answer] : answers) {
+    const auto one = record_ship({catching(answer)}, {catching(refusal)});
+    caught.clear();
+    const auto run = ship_.run(one).run().at(0);
+    EXPECT_EQ(caught, kind);
+    EXPECT_EQ(run.verdict(), quadrille::casefile::v1::SAME) << kind;
+    EXPECT_EQ(run.error(), run.recorded_error());
+    EXPECT_EQ(run.error_is_temporary(), kind != "park") << kind;
+  }
+}
+
+TEST_F(RerunEffects, AStepThatCaughtAnExceptionOfAnotherTypeIsNotChecked) {
+  const Action lenient = [](Step& step) {
+    try {
+      return ask("rate", throws(std::out_of_range("no such rate")))(step);
+    } catch (const std::out_of_range&) {
+      return true;
+    }
+  };
+  EXPECT_EQ(changed({lenient}, {lenient}),
+            "Ship not checked: Shipped -> could not be checked | needs the answer to an outside call");
+}
+
+TEST_F(RerunEffects, AStepSeesItsRecordedTimes) {
+  std::vector<std::pair<quadrille::TimePoint, quadrille::TimePoint>> seen;
+  shipping_.on_ship = {[&](Step& step) {
+    using std::chrono::microseconds;
+    seen.emplace_back(time_point_cast<microseconds>(step.trigger_time()), time_point_cast<microseconds>(step.now()));
+    if (seen.size() == 1) throw std::runtime_error("busy");
+    return true;
+  }};
+  const auto one = record([](auto& world) { world.advance(1min); });
+  ASSERT_EQ(seen.size(), 2U);
+  const auto recorded = seen.back();
+  ASSERT_LT(recorded.first, recorded.second);
+  EXPECT_EQ(ship_.run(one).run().at(0).trigger_time_us(), recorded.first.time_since_epoch().count());
+  EXPECT_EQ(seen.size(), 4U);
+  EXPECT_EQ(seen.back(), recorded);
+}
+
+TEST_F(RerunEffects, AnEarlierAttemptThatNowEndsOtherwiseIsNotChecked) {
+  const auto after_one = [&](const Action& first, const Action& first_now) {
+    const auto only_at_once = [](const Action& action) -> Action {
+      return [action](Step& step) { return step.now() > step.trigger_time() || action(step); };
+    };
+    shipping_.on_ship = {only_at_once(first)};
+    const auto one = record([](auto& world) { world.advance(1min); });
+    shipping_.on_ship = {only_at_once(first_now)};
+    return outline(ship_.run(one));
+  };
+  const auto busy = throws(std::runtime_error("busy"));
+  const auto not_yet = throws(quadrille::NotYet("closed"));
+  const std::string same = "Ship same: Shipped -> Shipped";
+  EXPECT_EQ(after_one(busy, busy), same);
+  EXPECT_EQ(after_one(busy, give(1)), same);
+  EXPECT_EQ(after_one(busy, refusal),
+            same + " | unchecked a failed attempt, which now returns other events than the last attempt has recorded");
+  EXPECT_EQ(after_one(not_yet, not_yet), same);
+  EXPECT_EQ(after_one(not_yet, give(1)),
+            same + " | unchecked an earlier attempt, which has waited for another event, and now does not");
+}
+
+TEST_F(RerunEffects, AStepThatFailedUntilTheTimeoutWinsAgainstItOnceItIsRepaired) {
+  shipping_.on_ship = {throws(std::runtime_error("busy"))};
+  const auto one = record([](auto& world) { world.advance(1h, true); });
+  EXPECT_EQ(outline(ship_.run(one)), "Ship same: an error -> an error | throws busy\nAbandon same: Refused -> Refused");
+  shipping_.on_ship = {};
+  EXPECT_EQ(outline(ship_.run(one)), R"(Ship different: an error -> Shipped | + Shipped {"id":"1"}
+Abandon different: Refused -> nothing | - Refused {"id":"1","reason":"timed out"})");
+}
+
+TEST_F(RerunEffects, AProvidersResponseIsJudgedAgain) {
+  using quadrille::ProviderVerdict;
+  auto verdict = ProviderVerdict::by_status;
+  quadrille::testing::FakeProvider fake;
+  const quadrille::Provider post("post", {.judge = [&](const quadrille::ProviderResponse&) { return verdict; }});
+  shipping_.on_ship = {[&](Step& step) { return !post.post(step, "/labels", {{"n", 1}}).is_declined(); }};
+  const std::string judged = R"( | ~ outside(post POST /labels {"n":1}) is now judged as )";
+  fake.sends("/labels").responds("/labels", {.status = 200, .body = "{}"});
+  auto one = record();
+  EXPECT_EQ(outline(ship_.run(one)), "Ship same: Shipped -> Shipped");
+  verdict = ProviderVerdict::declined;
+  EXPECT_EQ(
+      outline(ship_.run(one)),
+      R"(Ship different: Shipped -> Refused | - Shipped {"id":"1"} | + Refused {"id":"1","reason":"out of stock"})" +
+          judged + "declined instead of success");
+  record_of(one, "Ship").mutable_effect(0)->clear_response();
+  EXPECT_EQ(outline(ship_.run(one)),
+            "Ship same: Shipped -> Shipped | note the provider's judge did not run, because the recording lacks the "
+            "response");
+
+  verdict = ProviderVerdict::by_status;
+  fake.responds("/labels", {.status = 503, .body = "{}"});
+  one = record([](auto& world) { world.advance(1min); });
+  EXPECT_EQ(outline(ship_.run(one)), "Ship same: Shipped -> Shipped");
+  verdict = ProviderVerdict::success;
+  EXPECT_EQ(outline(ship_.run(one)), "Ship different: an error -> Shipped" + judged + "success instead of unknown");
+}
+
+}  // namespace
+}  // namespace bazaar::scripted
