@@ -8,7 +8,7 @@ bool OwnTables::contradicts(const control::v1::Effect& recorded) try {
   if (recorded.redacted_result() || !recorded.redacted_argument().empty()) return true;
   const std::vector<std::string> parameters(recorded.argument().begin() + 1, recorded.argument().end());
   const auto rows = transaction().step_sql(recorded.argument(0), parameters);
-  if (recorded.exception() != control::v1::Effect::NONE) return !is_schema_error(recorded.sqlstate());
+  if (recorded.exception() != control::v1::Effect::NONE) return true;
   std::multiset<SqlRow> expected;
   for (const auto& row : recorded.row()) {
     SqlRow cells;
@@ -18,7 +18,7 @@ bool OwnTables::contradicts(const control::v1::Effect& recorded) try {
   return expected != std::multiset<SqlRow>(rows.begin(), rows.end());
 } catch (const SqlError& error) {
   end_step(false);
-  return error.sqlstate() != recorded.sqlstate() && !is_schema_error(error.sqlstate());
+  return error.sqlstate() != recorded.sqlstate();
 } catch (const Error&) {
   end_step(false);
   return recorded.exception() == control::v1::Effect::NONE;

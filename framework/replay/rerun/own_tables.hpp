@@ -10,9 +10,6 @@ namespace quadrille::rerun {
 /// Opens a scratch database with the participant's own tables.
 using Scratch = std::function<std::unique_ptr<Store>()>;
 
-/// Whether an SQLSTATE says that a statement does not fit the schema, whatever rows the tables have.
-[[nodiscard]] inline bool is_schema_error(const std::string& sqlstate) { return sqlstate.starts_with("42"); }
-
 /// A participant's own tables during a rerun: which of them no longer hold what they held in the recording, and their
 /// copy in a scratch database, if there is one. Nothing is committed there.
 class OwnTables {

@@ -124,8 +124,7 @@ const ReplayedStep::Effect* ReplayedStep::answer_sql(const Effect& sql, const Ef
   const bool may_be_stale = is_query && tables_.has_changes();
   const bool is_asked_again =
       may_be_stale && (tables_.names_changed_table(statement) || (tables_.can_run() && !tables_.is_unlike(recorded)));
-  const bool stands = has_result(recorded) && !is_asked_again &&
-                      !(tables_.can_run() && is_schema_error(recorded->sqlstate()));  // a migration may repair it
+  const bool stands = has_result(recorded) && !is_asked_again;
   if (stands && may_be_stale)
     watch_.effects.note_unchecked("whether a changed write affects a later query on another table");
   // The recording does not say which migrations it had, so a new one looks like rows that other sagas have left.
