@@ -47,14 +47,17 @@ quadrille_tests(rerun_tests IN tools_test
   SOURCES rerun/prediction_test.cpp ../support/patterns/mix_store.cpp
   DEPS quadrille::cases quadrille::memory quadrille::orchestrated_shop quadrille::rerun quadrille::testing bazaar_contract)
 quadrille_tests(scripted_rerun_tests IN tools_test
-  SOURCES replay/description_test.cpp rerun/effects_test.cpp rerun/incomplete_case_test.cpp
+  SOURCES replay/description_test.cpp rerun/effects_test.cpp rerun/incomplete_case_test.cpp rerun/program_test.cpp
           rerun/report_text_test.cpp rerun/to_test_text_test.cpp rerun/varied_webhook_test.cpp
   DEPS quadrille::cases quadrille::memory quadrille::provider quadrille::replay quadrille::rerun quadrille::testing bazaar_contract
        nlohmann_json::nlohmann_json)
 # These need PostgreSQL.
 quadrille_tests(database_rerun_tests IN ports_test
-  SOURCES rerun/own_tables_test.cpp ../support/patterns/mix_store.cpp
+  SOURCES rerun/own_tables_test.cpp rerun/stored_sagas_test.cpp ../support/patterns/mix_store.cpp
   DEPS quadrille::cases quadrille::memory quadrille::postgres quadrille::rerun quadrille::testing bazaar_contract)
+quadrille_tests(derived_text_tests IN tools_test
+  SOURCES checker/finding_text_test.cpp evolution/single_changes_test.cpp graph/export_test.cpp graph/scenario_test.cpp
+  DEPS quadrille::checker quadrille::embedded quadrille::evolution quadrille::export quadrille::graph nlohmann_json::nlohmann_json)
 quadrille_contract(pager_contract PROTOS pager/pager/v1/pager.proto IMPORT_DIR pager)
 
 # The checkout asks for money and stock at once, and may remember little.

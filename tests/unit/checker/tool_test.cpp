@@ -1,6 +1,7 @@
 // The built tool, as a user runs it: exit codes, messages, golden drawings.
 #include "local_servers/embedded/child_process.hpp"
 #include "support/program.hpp"
+#include "unit/checker/golden.hpp"
 
 #include <gtest/gtest.h>
 
@@ -17,12 +18,6 @@ namespace quadrille {
 namespace {
 
 namespace fs = std::filesystem;
-
-void expect_golden(const std::string& name, const std::string& actual) {
-  const auto file = root() / "tests/unit/checker" / "golden" / name;
-  if (std::getenv("QUADRILLE_WRITE_GOLDEN") != nullptr) std::ofstream(file) << actual;
-  EXPECT_EQ(content(file), actual) << "QUADRILLE_WRITE_GOLDEN=1 accepts what is drawn now";
-}
 
 TEST(Tool, SaysGoodFaultyAndImpossibleByItsExitCode) {
   EXPECT_EQ(tool({"check", "contracts/shop"}).exit_code, 0);
