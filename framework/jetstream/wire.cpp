@@ -73,7 +73,7 @@ void event_from_nats(natsMsg* message, Event& event) {
   try {
     read_event(natsMsg_GetSubject(message), payload, header_of, event);
   } catch (const Error&) {
-    if (!swallowed) throw;
+    swallowed = true;  // the missing header may be inside one that has not been looked up
   }
   if (swallowed) event = to_event(from_nats(message));
 }

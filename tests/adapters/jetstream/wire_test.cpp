@@ -60,7 +60,7 @@ TEST(NatsWire, HeaderThatAnEmptyOneHasSwallowedIsRestored) {
               std::tuple("s", read, "x", is_doubtful));
   }
   const auto event = support::happened("a", 3);
-  for (const std::string name : {"traceparent"}) {
+  for (const std::string name : {"ce-id", "traceparent"}) {
     auto expected = event;
     expected.traceparent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
     auto message = to_message(expected);
