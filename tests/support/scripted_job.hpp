@@ -15,7 +15,8 @@ inline runtime::JobSource& test_source() {
 
 /// A job without rows of its own, so only the engine's checks apply to it.
 struct ScriptedJob final : runtime::Job {
-  explicit ScriptedJob(Description description) : Job(test_source(), std::move(description)) {}
+  explicit ScriptedJob(Description description, runtime::JobSource& its_source = test_source())
+      : Job(its_source, std::move(description)) {}
   void request(runtime::RowRequest&) override {}
   bool admit(runtime::JobRows&) override { return !is_admitted || is_admitted(); }
   void decide(runtime::UnitOfWork& unit) const override {

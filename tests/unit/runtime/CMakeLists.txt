@@ -5,3 +5,7 @@ quadrille_tests(runtime_tests IN runtime_test
           webhook_body_test.cpp call_races_test.cpp engine_races_test.cpp
   DEPS quadrille::asking quadrille::memory quadrille::runtime quadrille::shop_order quadrille::shop_payment
        CLI11::CLI11 QuadrilleDep::httplib nlohmann_json::nlohmann_json)
+quadrille_tests(engine_bench_tests IN runtime_test
+  SOURCES backlog_test.cpp crashes_test.cpp inbox_test.cpp read_guard_test.cpp rejected_events_test.cpp
+          reruns_test.cpp step_session_test.cpp watchdog_test.cpp
+  DEPS patterns_contract quadrille::memory quadrille::runtime spdlog::spdlog)
