@@ -49,6 +49,7 @@ TEST(NatsWire, StatusesSayWhatToDoNext) {
 }
 
 TEST(NatsWire, HeaderThatAnEmptyOneHasSwallowedIsRestored) {
+  nats_Open(-1);  // otherwise only a connection does that, and freeing a message crashes
   for (const auto& [sent, read, is_doubtful] : std::vector<std::tuple<HeaderMap, HeaderMap, bool>>{
            {{}, {}, false},
            {{{"a", "x:y z"}, {"empty", ""}}, {{"a", "x:y z"}}, false},
