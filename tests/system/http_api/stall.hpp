@@ -66,9 +66,7 @@ class Stall : public ::testing::Test, public quadrille::runtime::Stopper {
     source_.reset();
     store_.reset();
   }
-  std::string as_owner(const std::string& statements) {
-    return quadrille::servers::sql(database_.owner_url(), statements);
-  }
+  std::string as_owner(const std::string& statements) { return owner_.sql(statements); }
   httplib::Response send(const httplib::Request& request) {
     httplib::Client client("127.0.0.1", port_);
     client.set_url_encode(false);
@@ -87,6 +85,7 @@ class Stall : public ::testing::Test, public quadrille::runtime::Stopper {
   }
 
   quadrille::support::TemporaryDatabase database_;
+  quadrille::servers::Client owner_{database_.owner_url()};
   quadrille::postgres::PostgresSettings postgres_{.url = database_.service_url()};
   quadrille::runtime::Settings settings_;
   int port_ = 0;
