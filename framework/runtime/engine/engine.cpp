@@ -76,7 +76,9 @@ Engine::Engine(Context context, Settings settings)
   check_step_limits(context_.part, settings_.step_limits);
   if (settings_.drive == Drive::steps) return;
   workers_ = std::make_unique<WorkerPool>(SIZE_MAX);
-  watchdog_ = std::jthread([this](const std::stop_token& stopping) { watch(stopping); });
+  // The first step may crash before this thread has run, so the witness exists from now until the thread ends.
+  watchdog_ = std::jthread(
+      [this, witness = std::make_unique<CrashWitness>()](const std::stop_token& stopping) { watch(stopping); });
 }
 
 Engine::~Engine() {
@@ -448,7 +450,6 @@ void Engine::watch(const std::stop_token& stopping) {
   constexpr std::chrono::milliseconds tick{10};
   constexpr std::chrono::milliseconds round{50};
   Instant next_round{};
-  const CrashWitness witness;
   std::unique_lock lock(mutex_);
   while (!stopping.stop_requested()) {
     if (const auto* site = CrashWitness::crash()) {
