@@ -30,13 +30,13 @@ weigh(1 160 ClockSetBack Explorer Each/HiresOnFailingPorts)
 set(full
   # Slow tests of the shop and the older forms.
   Explorer.TakesEveryWay Explorer.FindsEachBrokenPromise ShortSteps.OlderCard CallExplorer.FindsThePlainRecipe
-  Each/BrokenPromise Fuzz.TheSameSeed Fuzz.WhatTheFramework Fuzz.TheSmallestCase Fuzz.AVariation CourseOfASaga ShopChoreography
+  Each/BrokenPromise Fuzz.TheSameSeed Fuzz.WhatTheFramework Fuzz.TheSmallestCase Fuzz.AVariation ShopChoreography
   # Slow tests of frozen features.
-  ConductedCase ConductedShopInDisorder ConductedShopThatDies RandomOrchestrations RandomVerdicts.AgreeOnOrchestrations LogTailing RelaySwitch
+  ConductedShopInDisorder ConductedShopThatDies RandomOrchestrations RandomVerdicts.AgreeOnOrchestrations LogTailing RelaySwitch
   # It explores dozens of contracts.
   FollowedHints
-  # It explores 500 runs.
-  PendingCharge.ANoticeWaitsForAWithdrawal
+  # These explore hundreds of runs.
+  PendingCharge.ANoticeWaitsForAWithdrawal Card.IsChargedOnceAndRefundedUnderEveryPair
   # The first waits for a periodic count, and the second needs a validator that only --all installs.
   Notices.FullStorage Notices.TheirStepsGetNoOpenRoute)
 list(JOIN full "|" full)

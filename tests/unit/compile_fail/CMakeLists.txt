@@ -69,11 +69,10 @@ add_library(older_classes_accept_unsound_designs OBJECT unsound_designs.cpp)
 target_link_libraries(older_classes_accept_unsound_designs PRIVATE quadrille::api unsound_contract)
 target_link_libraries(compile_fail_short_steps PRIVATE unsound_contract)
 add_dependencies(quick-tests older_classes_accept_unsound_designs)
-compile_with(bounded_pivot unsound_designs "add leaves_open: .*Busy" -DUNSOUND=polls::steps::Shipping)
-compile_with(ledger_of_refunds unsound_designs "refunds.proto:14: .*remove passes_on" -DUNSOUND=topup::steps::Payment)
-compile_with(refund_fans_out unsound_designs "fan out in a step of its own" -DUNSOUND=fan::steps::Payment)
-compile_with(relayed_amount unsound_designs "remove or rename that field of Refunded" -DUNSOUND=relay::steps::Payment)
-compile_with(voucher_first unsound_designs "make Refunded the first" -DUNSOUND=opt::steps::Payment)
+compile_with(unsound_designs unsound_designs "add leaves_open: .*Busy.*refunds.proto:14: .*remove passes_on.*fan out in a step of its own\
+.*remove or rename that field of Refunded.*make Refunded the first" -DUNSOUND)
+string(REPEAT " error: .*" 6 more_than_one_each)
+set_tests_properties(CompileFail.unsound_designs PROPERTIES FAIL_REGULAR_EXPRESSION "${more_than_one_each}")
 compile_with(unfilled_data unsound_designs "nothing fills Basket.cents.*rename Buy.amount to cents" -DUNFILLED)
 
 # These concern the older classes and orchestration, and run only with tools/test --all.

@@ -9,7 +9,11 @@
 #include "voucher_first.steps.hpp"
 
 #ifdef UNSOUND
-struct Unsound : UNSOUND {};
+struct BoundedPivot : polls::steps::Shipping {};
+struct LedgerOfRefunds : topup::steps::Payment {};
+struct RefundFansOut : fan::steps::Payment {};
+struct RelayedAmount : relay::steps::Payment {};
+struct VoucherFirst : opt::steps::Payment {};
 #endif
 struct OlderPayment : relay::PaymentSteps<>::WithRules {};
 

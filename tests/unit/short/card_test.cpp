@@ -12,20 +12,25 @@ namespace {
 using namespace quadrille::testing;
 using namespace std::chrono_literals;
 
-TEST(Card, IsChargedOnceAndRefundedUnderEveryFault) {
-  const auto story = [](Choreography& system, FakeProvider& fake) {
-    fake.limit(FakeProvider::strict());
-    auto payment = std::make_unique<CardPayment>();
-    payment->provider.charge = std::bind_front(&FakeProvider::create_charge, &fake);
-    payment->provider.refund = std::bind_front(&FakeProvider::refund, &fake);
-    system.add<Order>().add(std::move(payment)).add<Shipping>();
-    system.when(message<PlaceOrder>("order_id: '1' item: 'lamp' cents: 300"));
-  };
-  const auto found = explore_calls(story, 2);
+void order_a_lamp(Choreography& system, FakeProvider& fake) {
+  fake.limit(FakeProvider::strict());
+  auto payment = std::make_unique<CardPayment>();
+  payment->provider.charge = std::bind_front(&FakeProvider::create_charge, &fake);
+  payment->provider.refund = std::bind_front(&FakeProvider::refund, &fake);
+  system.add<Order>().add(std::move(payment)).add<Shipping>();
+  system.when(message<PlaceOrder>("order_id: '1' item: 'lamp' cents: 300"));
+}
+
+void expect_one_charge_and_its_refund(std::size_t faults) {
+  const auto found = explore_calls(order_a_lamp, faults);
   EXPECT_GT(found.runs, 5U);
   EXPECT_THAT(found.violations, ::testing::IsEmpty());
-  EXPECT_TRUE(explore_saga(story, {.depth = 2}).is_complete);
+  EXPECT_TRUE(explore_saga(order_a_lamp, {.depth = faults}).is_complete);
 }
+
+TEST(Card, IsChargedOnceAndRefundedUnderEveryFault) { expect_one_charge_and_its_refund(1); }
+
+TEST(Card, IsChargedOnceAndRefundedUnderEveryPairOfFaults) { expect_one_charge_and_its_refund(2); }
 
 /// Its charge is parked after the provider has answered, until `is_broken` is cleared.
 struct BrokenCharge : steps::Payment {
