@@ -32,8 +32,10 @@ run_tests() (
   folder=$(mktemp -d -p "$(test_folder_parent)")
   trap 'rm -rf "$folder"' EXIT
   chmod 755 "$folder"
-  TMPDIR=$folder QUADRILLE_CLUSTER_TEMPLATE=$(realpath "$1")/cluster-template \
-    "$1/bin/with-shared-servers" "$((jobs + 1))" ctest -j "$jobs" --output-on-failure --no-tests=error "${@:2}"
+  # The sanitizers judge the tests, and not the program that keeps their servers.
+  TMPDIR=$folder QUADRILLE_CLUSTER_TEMPLATE=$(realpath "$1")/cluster-template TSAN_OPTIONS=report_bugs=0 LSAN_OPTIONS=detect_leaks=0 \
+    "$1/bin/with-shared-servers" "$((jobs + 1))" \
+    env -u TSAN_OPTIONS -u LSAN_OPTIONS ctest -j "$jobs" --output-on-failure --no-tests=error "${@:2}"
 )
 
 # run_quick_tests PRESET: the property tests get only their first seeds.
