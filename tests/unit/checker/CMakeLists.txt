@@ -7,3 +7,9 @@ if(QUADRILLE_PATCH)
   quadrille_expand_examples(rule-cases ${CMAKE_CURRENT_SOURCE_DIR}/cases)
   add_dependencies(tools_test rule-cases rule-examples)
 endif()
+quadrille_tests(corpus_tests IN tools_test
+  SOURCES single_edits_test.cpp ../graph/all_views_test.cpp
+  DEPS quadrille::checker quadrille::evolution quadrille::export quadrille::graph quadrille::report nlohmann_json::nlohmann_json)
+quadrille_tests(random_input_tests IN tools_test
+  SOURCES decided_findings_test.cpp ../asyncapi/patterns_test.cpp ../asyncapi/random_documents_test.cpp ../asyncapi/random_traffic_test.cpp
+  DEPS quadrille::embedded quadrille::observe nlohmann_json::nlohmann_json)

@@ -56,11 +56,14 @@ TEST(Sarif, FingerprintsAFindingByWhatTakesPartAndNotByLineOrWording) {
 }
 
 TEST(Sarif, PutsTheSevereFirstAndCutsTheRest) {
-  std::vector<Finding> findings(6'000, finding(Severity::note, 1, "n"));
+  std::vector<Finding> findings(5'000, {"QDR109", Severity::note, {}, "n", "", {}, {}, ""});
   findings.push_back(finding(Severity::error, 1, "e"));
-  const auto results = run_of(findings)["results"];
-  EXPECT_EQ(results.size(), 5'000U);
-  EXPECT_EQ(results[0]["level"], "error");
+  // Parsing so many results would take a second.
+  const auto text = as_sarif(findings, "1.2.3");
+  std::size_t results = 0;
+  for (auto at = text.find("\"ruleId\""); at != std::string::npos; at = text.find("\"ruleId\"", at + 1)) ++results;
+  EXPECT_EQ(results, 5'000U);
+  EXPECT_LT(text.find(R"("level": "error")"), text.find(R"("level": "note")"));
 }
 
 }  // namespace

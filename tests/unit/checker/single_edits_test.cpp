@@ -1,0 +1,366 @@
+// What the rules, the comparison of versions and the pictures say about many designs that differ in one thing each.
+#include "checker/check.hpp"
+#include "checker/evolution/evolution.hpp"
+#include "checker/metrics.hpp"
+#include "checker/rules.hpp"
+#include "checker/unsound.hpp"
+#include "graph/scenario.hpp"
+#include "graph/views.hpp"
+#include "unit/checker/corpus.hpp"
+#include "unit/checker/digests.hpp"
+
+#include <functional>
+#include <random>
+
+namespace quadrille::single_edits {
+namespace {
+
+using contract::Start;
+using digests::row;
+using digests::rows;
+
+/// What an edit may change. `sibling` belongs to the step's participant.
+struct Site {
+  contract::Model& model;
+  contract::Participant& owner;
+  contract::Step& step;
+  contract::Step& sibling;
+  contract::EventType& event;
+};
+
+struct Edit {
+  std::string name;
+  std::function<bool(const Site&)> apply;  ///< false if it does not fit the site
+};
+
+template <class Value, class Other>
+bool change(Value& value, const Other& to) {
+  return std::exchange(value, to) != to;
+}
+
+template <class List>
+bool clear(List& list) {
+  return !std::exchange(list, {}).empty();
+}
+
+bool flip(bool& flag) { return change(flag, !flag); }
+
+bool add(std::vector<std::string>& list, const std::string& name) {
+  if (std::ranges::count(list, name) > 0) return false;
+  list.push_back(name);
+  return true;
+}
+
+bool emits(const Site& at) { return std::ranges::count(at.step.emits(), at.event.name) > 0; }
+
+bool hear(const Site& at, Start start) {
+  if (at.step.triggers.empty() || !add(at.step.triggers, at.event.name)) return false;
+  at.step.trigger_fields.emplace_back("extra");
+  at.step.start = start;
+  return true;
+}
+
+bool give_role(const Site& at, const std::string& saga, v1::SagaRole::Role kind) {
+  if (at.event.has_role(kind)) return false;
+  auto& role = at.event.roles.emplace_back();
+  role.set_saga(saga);
+  role.set_role(kind);
+  return true;
+}
+
+bool say(const Site& at, bool instead) {
+  if (emits(at) || at.event.context != at.owner.name || at.step.outcomes.empty()) return false;
+  auto& group = instead ? at.step.outcomes.front() : at.step.outcomes.emplace_back();
+  group.exclusive = instead;
+  group.fields.emplace_back("extra");
+  return add(group.events, at.event.name);
+}
+
+/// A step that hears the events and emits a new public one. It leaves most sagas free of errors, which some rules need.
+contract::Step& add_branch(const Site& at, v1::StepKind kind, const std::vector<std::string>& triggers) {
+  auto event = at.model.events.at(triggers.front());
+  event.short_name = "Noted" + std::to_string(at.owner.steps.size());
+  event.name = at.owner.package + "." + event.short_name;
+  event.context = at.owner.name;
+  event.roles.clear();
+  event.command_to.clear();
+  event.failure = false;
+  event.is_public = true;
+  at.model.events[event.name] = event;
+  return at.owner.steps.emplace_back(contract::Step{.name = "On" + event.short_name,
+                                                    .participant = at.owner.name,
+                                                    .service = at.owner.service,
+                                                    .kind = kind,
+                                                    .start = triggers.size() > 1 ? Start::all_of : Start::event,
+                                                    .triggers = triggers,
+                                                    .trigger_fields = triggers,
+                                                    .outcomes = {{.fields = {""}, .events = {event.name}}},
+                                                    .location = {"new", 1, 1}});
+}
+
+/// The step waits for a new branch too. With `twice`, that branch has a join of its own.
+bool join_a_branch(const Site& at, bool twice) {
+  if (at.step.start != Start::event) return false;
+  const auto place = static_cast<std::size_t>(&at.step - at.owner.steps.data());
+  const auto trigger = at.step.triggers.front();
+  auto last = add_branch(at, v1::QUERY, {trigger}).emits().front();
+  if (twice) last = add_branch(at, v1::QUERY, {trigger, last}).emits().front();
+  auto& step = at.owner.steps[place];
+  step.start = Start::all_of;
+  step.trigger_fields.emplace_back("extra");
+  return add(step.triggers, last);
+}
+
+/// A command that ends the saga, either from outside its flow or while it waits after the event.
+bool add_cancellation(const Site& at, bool waits) {
+  const auto end = std::ranges::find_if(at.model.events, [&](const auto& entry) {
+    return entry.second.context == at.owner.name && entry.second.has_role(v1::SagaRole::END_UNDONE);
+  });
+  if (end == at.model.events.end() || at.event.context != at.owner.name || at.event.is_end()) return false;
+  auto& step = at.owner.steps.emplace_back(contract::Step{.name = "Abandon",
+                                                          .participant = at.owner.name,
+                                                          .service = at.owner.service,
+                                                          .kind = v1::RETRIABLE,
+                                                          .start = Start::command,
+                                                          .outcomes = {{.fields = {""}, .events = {end->first}}},
+                                                          .location = {"new", 1, 1}});
+  return !waits || add(step.continues, at.event.name);
+}
+
+bool lead_into_another_saga(const Site& at) {
+  auto& event = at.model.events.at(add_branch(at, v1::RETRIABLE, {at.event.name}).emits().front());
+  auto& role = event.roles.emplace_back();
+  role.set_saga("second");
+  role.set_role(v1::SagaRole::START);
+  return true;
+}
+
+/// A new event takes the place of this one in all steps.
+bool rename_event(const Site& at, bool deprecate, bool flip_failure) {
+  if (at.owner.orchestration || !at.event.command_to.empty() || !emits(at)) return false;
+  auto event = at.event;
+  event.name += "2";
+  event.short_name += "2";
+  event.failure ^= flip_failure;
+  at.event.deprecated = deprecate;
+  at.event.roles.clear();
+  for (auto& participant : at.model.participants)
+    for (auto& step : participant.steps) {
+      for (auto* list : {&step.triggers, &step.continues, &step.gathers})
+        std::ranges::replace(*list, at.event.name, event.name);
+      for (auto& group : step.outcomes) std::ranges::replace(group.events, at.event.name, event.name);
+    }
+  return at.model.events.emplace(event.name, event).second;
+}
+
+std::vector<Edit> all_edits() {
+  using namespace std::chrono_literals;
+  using At = const Site&;
+  std::vector<Edit> edits{
+      {"hears instead",
+       [](At at) { return at.step.start == Start::event && change(at.step.triggers[0], at.event.name); }},
+      {"side effect", [](At at) { return !add_branch(at, v1::RETRIABLE, {at.event.name}).name.empty(); }},
+      {"observer", [](At at) { return !add_branch(at, v1::OBSERVER, {at.event.name}).name.empty(); }},
+      {"rival",
+       [](At at) {
+         const auto name = at.step.name;
+         return add(add_branch(at, v1::RETRIABLE, {at.event.name}).settles, name);
+       }},
+      {"side join",
+       [](At at) {
+         return at.step.start == Start::event && at.step.triggers[0] != at.event.name &&
+                !add_branch(at, v1::RETRIABLE, {at.step.triggers[0], at.event.name}).name.empty();
+       }},
+      {"one join", [](At at) { return join_a_branch(at, false); }},
+      {"two joins", [](At at) { return join_a_branch(at, true); }},
+      {"cancellation", [](At at) { return add_cancellation(at, false); }},
+      {"awaited cancellation", [](At at) { return add_cancellation(at, true); }},
+      {"leads into another saga", lead_into_another_saga},
+      {"from the beginning", [](At at) { return flip(at.owner.from_beginning); }},
+      {"replaced", [](At at) { return rename_event(at, true, false); }},
+      {"replaced by its opposite", [](At at) { return rename_event(at, true, true); }},
+      {"renamed", [](At at) { return rename_event(at, false, false); }},
+      {"no deadline", [](At at) { return !at.model.sagas.empty() && change(at.model.sagas[0].deadline, 0s); }},
+      {"command key", [](At at) { return !at.step.continues.empty() && change(at.step.input_key, "other"); }},
+      {"hears also", [](At at) { return hear(at, Start::any_of); }},
+      {"joins", [](At at) { return hear(at, Start::all_of); }},
+      {"all for any",
+       [](At at) {
+         return at.step.triggers.size() > 1 &&
+                change(at.step.start, at.step.start == Start::all_of ? Start::any_of : Start::all_of);
+       }},
+      {"hears less",
+       [](At at) {
+         if (at.step.triggers.size() < 2 || !at.step.gathers.empty()) return false;
+         at.step.trigger_fields.pop_back();
+         return std::erase(at.step.triggers, at.event.name) == 1;
+       }},
+      {"becomes a command",
+       [](At at) {
+         return !at.step.is_commanded && at.step.start == Start::event && clear(at.step.triggers) &&
+                clear(at.step.trigger_fields) && change(at.step.start, Start::command);
+       }},
+      {"becomes a timer",
+       [](At at) {
+         at.step.timeout = {at.sibling.name, 10min};
+         return &at.step != &at.sibling && at.step.start == Start::event && clear(at.step.triggers) &&
+                clear(at.step.trigger_fields) && change(at.step.start, Start::timer);
+       }},
+      {"says also", [](At at) { return say(at, false); }},
+      {"says instead", [](At at) { return say(at, true); }},
+      {"says less",
+       [](At at) {
+         if (at.step.outcomes.empty() || at.step.outcomes[0].events.size() < 2 || at.step.bound) return false;
+         at.step.outcomes[0].fields.pop_back();
+         return at.step.is_result(at.event.name) && std::erase(at.step.outcomes[0].events, at.event.name) == 1;
+       }},
+      {"may say nothing", [](At at) { return !at.step.outcomes.empty() && flip(at.step.outcomes[0].may_be_nothing); }},
+      {"fans out",
+       [](At at) {
+         return at.step.emits().size() == 1 && !at.step.outcomes[0].events.empty() &&
+                flip(at.step.outcomes[0].repeated);
+       }},
+      {"loses its compensation", [](At at) { return clear(at.step.compensated_by); }},
+      {"compensated by",
+       [](At at) {
+         return at.step.kind == v1::COMPENSATABLE && at.sibling.kind == v1::COMPENSATION &&
+                change(at.step.compensated_by, at.sibling.name);
+       }},
+      {"null_safe", [](At at) { return at.step.kind == v1::COMPENSATION && flip(at.step.null_safe); }},
+      {"settles", [](At at) { return &at.step != &at.sibling && add(at.step.settles, at.sibling.name); }},
+      {"settles nothing", [](At at) { return clear(at.step.settles); }},
+      {"expires early", [](At at) { return at.step.timeout && change(at.step.timeout->after, 1s); }},
+      {"expires late", [](At at) { return at.step.timeout && change(at.step.timeout->after, 9000h); }},
+      {"armed by", [](At at) { return at.step.timeout && change(at.step.timeout->armed_by, at.sibling.name); }},
+      {"unbounded", [](At at) { return std::exchange(at.step.bound, std::nullopt).has_value(); }},
+      {"many rounds", [](At at) { return at.step.bound && change(at.step.bound->max, 70U); }},
+      {"continues",
+       [](At at) {
+         return at.step.start == Start::command && at.event.context == at.owner.name &&
+                add(at.step.continues, at.event.name);
+       }},
+      {"continues nothing", [](At at) { return clear(at.step.continues); }},
+      {"leaves open", [](At at) { return emits(at) && add(at.step.open_events, at.event.short_name); }},
+      {"key",
+       [](At at) {
+         return at.step.triggers == std::vector{at.event.name} && !at.event.fields.empty() &&
+                change(at.step.key, at.event.fields.back().name);
+       }},
+      {"holds", [](At at) { return clear(at.step.holds) || add(at.step.holds, "lock"); }},
+      {"releases nothing", [](At at) { return clear(at.step.releases); }},
+      {"passes on", [](At at) { return change(at.step.passes_on, false); }},
+      {"perpetual", [](At at) { return flip(at.step.perpetual); }},
+      {"new instance", [](At at) { return flip(at.step.new_instance); }},
+      {"external", [](At at) { return !at.owner.orchestration && flip(at.owner.external); }},
+      {"short code", [](At at) { return flip(at.owner.short_code); }},
+      {"failure", [](At at) { return flip(at.event.failure); }},
+      {"public", [](At at) { return flip(at.event.is_public); }},
+      {"shared", [](At at) { return flip(at.event.shared); }},
+      {"deprecated", [](At at) { return flip(at.event.deprecated); }},
+      {"aggregate", [](At at) { return change(at.event.aggregate, "other"); }},
+      {"event key",
+       [](At at) { return !at.event.fields.empty() && change(at.event.key_field, at.event.fields.back().name); }},
+      {"no role", [](At at) { return clear(at.event.roles); }},
+      {"second saga", [](At at) { return give_role(at, "second", v1::SagaRole::START); }},
+      {"short deadline", [](At at) { return !at.model.sagas.empty() && change(at.model.sagas[0].deadline, 2s); }}};
+  for (const auto kind : {v1::COMPENSATABLE, v1::PIVOT, v1::RETRIABLE, v1::COMPENSATION, v1::QUERY, v1::OBSERVER})
+    edits.push_back({v1::StepKind_Name(kind), [kind](At at) {
+                       at.step.compensated_by.clear();
+                       return change(at.step.kind, kind);
+                     }});
+  for (const auto kind :
+       {v1::SagaRole::START, v1::SagaRole::END_DONE, v1::SagaRole::END_UNDONE, v1::SagaRole::END_STUCK})
+    edits.push_back({v1::SagaRole::Role_Name(kind),
+                     [kind](At at) { return !at.model.sagas.empty() && give_role(at, at.model.sagas[0].name, kind); }});
+  return edits;
+}
+
+/// Applies the edit at a random site that it fits, and names that site. Empty if it has found none.
+std::string apply_somewhere(const Edit& edit, contract::Model& model, std::mt19937& random) {
+  const auto any = [&](auto& list) -> auto& {
+    return *std::next(list.begin(), static_cast<long>(random() % list.size()));
+  };
+  for (int attempt = 0; attempt < 30 && !model.events.empty(); ++attempt) {
+    auto& owner = any(model.participants);
+    if (owner.steps.empty()) continue;
+    const Site site{model, owner, any(owner.steps), any(owner.steps), any(model.events).second};
+    auto before = site.step;
+    const auto sibling = site.sibling.name;  // a new step moves the others
+    if (edit.apply(site)) return row(edit.name, "at", before.full_name(), sibling, site.event.short_name);
+    site.step = std::move(before);
+  }
+  return "";
+}
+
+std::string judged(const contract::Model& model, const google::protobuf::DescriptorPool& pool, bool tell,
+                   std::set<std::string>& codes) {
+  const checker::Graph graph(model);
+  const auto views = checker::sagas(graph);
+  auto findings = checker::check(graph, views);
+  std::vector<checker::SagaFlow> flows;
+  std::string text;
+  for (const auto& view : views) {
+    if (view.nodes.size() > checker::SagaFlow::largest) continue;
+    const auto size = checker::measure(flows.emplace_back(graph, view));
+    text += row(size.saga, size.steps, size.events, size.participants, size.widest_fan_out, size.longest_way,
+                size.counted_hops);
+    if (!tell) continue;
+    text += graph::as_dot(graph::Views(graph, {.findings = findings}).saga(view, graph::Steps::written));
+    text += graph::as_outline(graph, view, graph::Steps::written);
+    for (const auto& scenario : graph::scenarios(graph, view)) text += graph::as_plantuml(graph, scenario);
+  }
+  const checker::Context context{graph, flows, findings};
+  for (const auto rule :
+       {checker::check_references, checker::check_saga_data, checker::check_keys, checker::check_reminders})
+    rule(context, pool);
+  for (const auto& finding : findings) codes.insert(finding.code.substr(3));
+  return text + rows(findings) + (tell ? "refused:\n" + rows(checker::unsound_designs(model)) : "");
+}
+
+std::string compared(const contract::Model& before, const contract::Model& after,
+                     const google::protobuf::DescriptorPool& pool) {
+  return rows(evolution::deployment_conflicts({before, pool}, {after, pool})) +
+         rows(evolution::flow_changes(before, after)) + rows(evolution::order_findings(before, after)) +
+         row("deploy", evolution::deploy_order(before, after));
+}
+
+/// Each design gets every `stride`th edit. The summary has the codes of the design, then those that its edits add.
+void expect_digests(const std::string& file, const std::vector<corpus::Design>& designs, std::size_t stride) {
+  digests::Digests golden(file);
+  const auto edits = all_edits();
+  for (const auto& design : designs) {
+    if (design.model.events.size() > 60) continue;
+    // The name is the seed, so that a new design changes no other line.
+    std::seed_seq seed(design.name.begin(), design.name.end());
+    std::mt19937 random(seed);
+    const auto& pool = design.contracts.pool();
+    std::set<std::string> own;
+    std::set<std::string> added;
+    auto text = judged(design.model, pool, true, own);
+    EXPECT_EQ(compared(design.model, design.model, pool), " deploy []\n") << design.name;
+    for (std::size_t i = random() % stride, done = 0; i < edits.size(); i += stride) {
+      auto model = design.model;
+      const auto site = apply_somewhere(edits[i], model, random);
+      if (site.empty()) continue;
+      ++done;
+      text += "--" + site;
+      SCOPED_TRACE(design.name + site);
+      text += judged(model, pool, done % 6 == 0, added);
+      text += done % 2 == 0 ? compared(design.model, model, pool) : compared(model, design.model, pool);
+    }
+    std::string summary;
+    for (const auto& code : own) summary += " " + code;
+    for (const auto& code : added) summary += own.contains(code) ? "" : " +" + code;
+    golden.add(design.name, text, summary);
+  }
+  golden.expect_unchanged();
+}
+
+TEST(SingleEdits, OfProgramsKeepTheirFindings) { expect_digests("edited-programs.txt", corpus::programs(), 2); }
+
+TEST(SingleEdits, OfFaultyExamplesKeepTheirFindings) {
+  expect_digests("edited-examples.txt", corpus::faulty_examples(), 3);
+}
+
+}  // namespace
+}  // namespace quadrille::single_edits
