@@ -128,10 +128,14 @@ bool add_cancellation(const Site& at, bool waits) {
 }
 
 bool lead_into_another_saga(const Site& at) {
-  auto& event = at.model.events.at(add_branch(at, v1::RETRIABLE, {at.event.name}).emits().front());
-  auto& role = event.roles.emplace_back();
-  role.set_saga("second");
-  role.set_role(v1::SagaRole::START);
+  auto last = at.event.name;
+  for (const auto kind : {v1::SagaRole::START, v1::SagaRole::END_DONE}) {
+    last = add_branch(at, v1::RETRIABLE, {last}).emits().front();
+    auto& role = at.model.events.at(last).roles.emplace_back();
+    role.set_saga("second");
+    role.set_role(kind);
+  }
+  at.model.sagas.push_back({"second", std::chrono::hours(1), {}});
   return true;
 }
 
@@ -304,6 +308,10 @@ std::string judged(const contract::Model& model, const google::protobuf::Descrip
     const auto size = checker::measure(flows.emplace_back(graph, view));
     text += row(size.saga, size.steps, size.events, size.participants, size.widest_fan_out, size.longest_way,
                 size.counted_hops);
+    for (const auto one : flows.back().steps()) {
+      for (const auto other : flows.back().steps()) text += flows.back().beside(one, other) ? '|' : '.';
+      text += '\n';
+    }
     if (!tell) continue;
     text += graph::as_dot(graph::Views(graph, {.findings = findings}).saga(view, graph::Steps::written));
     text += graph::as_outline(graph, view, graph::Steps::written);

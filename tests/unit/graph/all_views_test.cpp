@@ -139,6 +139,24 @@ TEST(AllViews, OfProgramsStayTheSame) {
   golden.expect_unchanged();
 }
 
+TEST(AllViews, WithASubscriberOfEveryEventStayTheSame) {
+  digests::Digests golden("subscribed-views.txt");
+  for (const auto& design : corpus::programs()) {
+    checker::ModelBuilder builder("zoo");
+    for (const auto& [name, event] : design.model.events) builder.step("On" + event.short_name, {name}, {});
+    auto model = design.model;
+    for (auto& step : model.participants.emplace_back(builder.model.participants.front()).steps)
+      step.kind = v1::OBSERVER;
+    const checker::Graph graph(model);
+    const Views views(graph, {});
+    std::string text;
+    for (const auto& saga : checker::sagas(graph))
+      text += fields_of(views.saga(saga, Steps::written)) + as_outline(graph, saga, Steps::written);
+    golden.add(design.name, text);
+  }
+  golden.expect_unchanged();
+}
+
 TEST(AllViews, OfFaultyExamplesStayTheSame) {
   digests::Digests golden("example-views.txt");
   for (const auto& design : corpus::faulty_examples()) {
