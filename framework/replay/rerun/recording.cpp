@@ -97,7 +97,7 @@ void find_stuck_errors(const std::string& participant, Recording& recording) {
         recording.stuck_errors[{stuck.message_id(), stuck.step()}] = stuck.last_error();
     }
     if (v1::StepResumed resumed; event.type() == resumed.GetTypeName() && resumed.ParseFromString(event.payload())) {
-      if (resumed.how() == v1::StepResumed::HANDLED)
+      if (resumed.participant() == participant && resumed.how() == v1::StepResumed::HANDLED)
         recording.stuck_errors.erase({resumed.message_id(), resumed.step()});
     }
   }
