@@ -248,7 +248,7 @@ class AsRecorded {
     const auto decided_at = run.start == Run::TIMER ? std::max(now_, at) : now_;
     if (changes) events = carried_.replace(part_, events, did.said, decided_at + std::chrono::microseconds(1));
     if (!events.empty()) expect_timers(run, events, did);
-    forget_changed_timers(did, changes);
+    forget_changed_timers(did, events, changes);
     for (const auto& change : did.timer_changes) forget_overdue_timer(change.step, change.key);
     append(std::move(events), item.at);
     if (!run.skipped_attempt || changes) return;
@@ -432,14 +432,17 @@ class AsRecorded {
   }
 
   /// A timer that was moved or cancelled did not run at the time for which it was armed.
-  void forget_changed_timers(const Did& did, bool is_changed_run) {
+  /// `events` are those of this run, which are not appended yet.
+  void forget_changed_timers(const Did& did, const std::vector<Event>& events, bool is_changed_run) {
     for (const auto& change : did.timer_changes)
       std::erase_if(queue_, [&](const Item& item) {
         if (!item.run || item.run->start != Run::TIMER || item.run->step->declared->name != change.step ||
             item.run->cause.key != change.key)
           return false;
         if (item.run->record == nullptr && item.recorded.empty()) return true;
-        const bool is_armed = std::ranges::count(appended_events_, item.run->heard.id, &Event::id) > 0;
+        const bool is_armed = std::ranges::count(appended_events_, item.run->heard.id, &Event::id) > 0 ||
+                              (std::ranges::count(events, item.run->heard.id, &Event::id) > 0 &&
+                               !did.armed_timers.contains(change.step));
         if (!is_changed_run || change.due_at || !is_armed ||
             item.run->cause.traceparent.find(change.item) == std::string::npos)
           return false;

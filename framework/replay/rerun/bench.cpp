@@ -125,6 +125,7 @@ Did Bench::run(const PlannedRun& planned, Watch watch, TimePoint at, Keep keep) 
         did.watch.effects.match(did.watch.performed.emplace_back(timer));
     if (unit.tally().runs.back()->is_discarded) keep = Keep::never;
     did.timer_changes = unit.timers().changes;
+    for (const auto& timer : unit.timers().armed) did.armed_timers.insert(timer.step);
   } catch (const Error& error) {
     did.error = error.what();
     did.later = error.disposition() == Disposition::retry;

@@ -30,6 +30,7 @@ struct Did {
   bool later = false;  ///< the error is one after which the runtime hands it the same again
   Watch watch;
   std::vector<TimerChange> timer_changes;
+  std::set<std::string> armed_timers;  ///< by step; `timer_changes` do not affect them
 };
 
 /// What the record says about a run.
