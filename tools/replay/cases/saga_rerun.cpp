@@ -1,6 +1,7 @@
 #include "replay/cases/saga_rerun.hpp"
 
 #include "core/short_name.hpp"
+#include "core/timestamp.hpp"
 #include "replay/casefile/case_events.hpp"
 
 #include <algorithm>
@@ -30,6 +31,19 @@ bool carry_changes(SagaRerun& rerun) {
   return true;
 }
 
+/// The causation id of a run's events. A report names none for a command, and one that was refused has none.
+std::optional<std::string> cause_of(const casefile::v1::Case& saga, const std::string& participant,
+                                    const casefile::v1::Run& run) {
+  if (run.start() != casefile::v1::Run::COMMAND) return run.cause_id();
+  const auto& records = saga.header().step_record();
+  if (run.has_step_record() && run.step_record() >= 0 && run.step_record() < records.size())
+    return records[run.step_record()].cause_id();
+  for (const auto& event : saga.event())
+    if (!run.recorded().empty() && event.source() == participant && to_time(event.recorded_at()) == to_time(run.at()))
+      return event.causation_id();
+  return std::nullopt;
+}
+
 /// By event id: why the recorded event may not be what its step would return now.
 std::map<std::string, std::string> doubtful_events(const SagaRerun& rerun) {
   std::set<std::string> carriers;
@@ -39,7 +53,8 @@ std::map<std::string, std::string> doubtful_events(const SagaRerun& rerun) {
     for (const auto& run : report.run())
       if (run.stopped() || !run.assumed().empty() || run.verdict() == casefile::v1::NEW_ERROR ||
           (report.key().empty() && run.verdict() == casefile::v1::DIFFERENT))
-        without_result.emplace(report.participant(), run.cause_id());
+        if (const auto cause = cause_of(rerun.saga, report.participant(), run))
+          without_result.emplace(report.participant(), *cause);
   }
   std::map<std::string, std::string> doubts;
   const auto& carried = rerun.saga.header().carried_event();
