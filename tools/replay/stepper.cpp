@@ -196,8 +196,9 @@ void Stepper::tell_why(std::ostream& output) const {
   for (auto index = at_; index-- > 0;) {
     const auto& step = steps_[index];
     if (step["id"] != (*trigger)["step"]) continue;
-    output << "  because of " << short_name(plain_text((*trigger)["type"])) << ", emitted by "
-           << plain_text(step["name"]) << " in step " << index + 1 << "\n";
+    const auto* link = (*trigger)["kind"] == "command" ? ", a command that continues " : ", emitted by ";
+    output << "  because of " << short_name(plain_text((*trigger)["type"])) << link << plain_text(step["name"])
+           << " in step " << index + 1 << "\n";
     trigger = &step["trigger"];
   }
   output << ((*trigger)["kind"] == "command" ? "  because of a command from outside\n"
