@@ -51,10 +51,14 @@ quadrille_tests(scripted_rerun_tests IN tools_test
           rerun/report_text_test.cpp rerun/to_test_text_test.cpp rerun/varied_webhook_test.cpp
   DEPS quadrille::cases quadrille::memory quadrille::provider quadrille::replay quadrille::rerun quadrille::testing bazaar_contract
        nlohmann_json::nlohmann_json)
-# These need PostgreSQL.
+quadrille_tests(story_tests IN tools_test
+  SOURCES rerun/endings_test.cpp rerun/moved_runs_test.cpp rerun/story_reruns_test.cpp rerun/story_texts_test.cpp
+  DEPS quadrille::cases quadrille::conform quadrille::memory quadrille::orchestrator quadrille::replay quadrille::rerun quadrille::testing bazaar_contract
+       errand_contract patterns_contract nlohmann_json::nlohmann_json)
+# These need a server.
 quadrille_tests(database_rerun_tests IN ports_test
-  SOURCES rerun/own_tables_test.cpp rerun/stored_sagas_test.cpp ../support/patterns/mix_store.cpp
-  DEPS quadrille::cases quadrille::memory quadrille::postgres quadrille::rerun quadrille::testing bazaar_contract)
+  SOURCES rerun/own_tables_test.cpp rerun/stored_sagas_test.cpp rerun/stream_windows_test.cpp ../support/patterns/mix_store.cpp
+  DEPS quadrille::cases quadrille::embedded quadrille::jetstream nlohmann_json::nlohmann_json quadrille::memory quadrille::postgres quadrille::rerun quadrille::testing bazaar_contract)
 quadrille_tests(derived_text_tests IN tools_test
   SOURCES checker/finding_text_test.cpp evolution/single_changes_test.cpp graph/export_test.cpp graph/scenario_test.cpp
   DEPS quadrille::checker quadrille::embedded quadrille::evolution quadrille::export quadrille::graph nlohmann_json::nlohmann_json)

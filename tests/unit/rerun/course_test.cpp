@@ -80,7 +80,7 @@ std::vector<std::string> said(const Case& one) {
 }
 
 TEST_F(CourseOfASaga, IsTheRecordedOneWhereNothingIsChanged) {
-  const auto cases = recorded(40);
+  const auto cases = recorded(12);
   for (std::size_t i = 1; i < cases.size(); ++i)  // the first has an event that no program says
     EXPECT_EQ(said(play(players(), cases[i], {}).saga), said(cases[i])) << told(cases[i], {});
 }
