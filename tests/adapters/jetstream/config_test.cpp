@@ -6,6 +6,7 @@
 #include "jetstream/mismatch.hpp"
 
 #include <gmock/gmock.h>
+#include <nlohmann/json.hpp>
 
 namespace quadrille::jetstream {
 namespace {

@@ -9,6 +9,8 @@
 #include "unit/rerun/parsed.hpp"
 #include "unit/rerun/scripted_bazaar.hpp"
 
+#include <fstream>
+
 namespace bazaar::scripted {
 namespace {
 
