@@ -196,6 +196,7 @@ TEST_F(StepStatements, RowsThatAWriteReplacesAreLockedAndApprovedFirst) {
   const std::vector newer{old[0], as_owner("UPDATE keyed SET n = 0 RETURNING xmin")};
   EXPECT_TRUE(locks.has_commits_since(snapshot));
   EXPECT_TRUE(locks.is_any_newer(newer, snapshot));
+  EXPECT_TRUE(locks.is_any_newer(std::span(newer).last(1), snapshot));
   EXPECT_FALSE(locks.is_any_newer(old, snapshot));
   EXPECT_FALSE(locks.is_any_newer({}, snapshot));
   locks.take_turn("keyed");

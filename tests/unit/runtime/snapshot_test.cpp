@@ -1,6 +1,7 @@
 // States that can be stored, and aggregates that are kept in memory: what a step decides on is the same with them and
 // without, and a long stream is not read from its beginning each time.
 #include "memory/memory_store.hpp"
+#include "runtime/records/step_recorder.hpp"
 #include "runtime/steps/unit_of_work.hpp"
 #include "shop/payment/v1/payment.quadrille.hpp"
 
@@ -67,6 +68,7 @@ class Snapshots : public ::testing::Test {
         unit.fold(rest, transaction->events().load_rest(rest, part.snapshot_shape()));
       }
       unit.run(part.step("Lapse"), v1::Timer(), {"a", "saga", "cause", 0, ""});
+      last_run_ = *unit.tally().runs.back();
       unit.flush_last();
       transaction->commit();
       if (known != nullptr)
@@ -75,15 +77,35 @@ class Snapshots : public ::testing::Test {
     return participant.seen;
   }
 
+  runtime::RecordedRun last_run_;
   SystemClock clock_;
   memory::MemoryStore store_{clock_};
 };
 
 TEST_F(Snapshots, SpareALongStreamItsBeginning) {
   Lapsing<Lapses<1>> participant;
-  const auto last = lapse(participant, 1'000);
-  EXPECT_EQ(last.all, 999U);
-  EXPECT_LE(last.read, 100U);
+  EXPECT_EQ(lapse(participant, 100).read, 99U);
+  EXPECT_EQ(last_run_.record.snapshot_version(), 0U);
+  const auto last = lapse(participant, 103);
+  EXPECT_EQ(last.all, 202U);
+  EXPECT_EQ(last.read, 2U);
+  EXPECT_EQ(last_run_.record.version(), 202U);
+  EXPECT_EQ(last_run_.record.snapshot_version(), 200U);
+}
+
+TEST_F(Snapshots, TheRecordOfARunHasItsDuration) {
+  using std::chrono::system_clock;
+  struct Slow {
+    void apply(const google::protobuf::Message&) {
+      for (const auto end = system_clock::now() + std::chrono::microseconds(50); system_clock::now() < end;) ++turns;
+    }
+    int turns = 0;
+  };
+  Lapsing<Slow> participant;
+  lapse(participant, 1);
+  const auto duration = std::chrono::floor<std::chrono::microseconds>(last_run_.ended - last_run_.began).count();
+  EXPECT_GE(duration, 50);
+  EXPECT_EQ(last_run_.record.duration_us(), static_cast<std::uint64_t>(duration));
 }
 
 TEST_F(Snapshots, OfAnotherShapeAreNotUsedAndMadeAnew) {
