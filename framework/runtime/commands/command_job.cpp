@@ -455,6 +455,7 @@ http::Response CommandJob::response_to_failure(Failure failure) const {
   const bool was_cancelled_after_a_call = result.is_cancelled() && !calls.records.empty();
   if (has_open_call() || was_cancelled_after_a_call) failure.kind = Failure::Kind::transient;
   auto fields = about.log;
+  fields.saga = cause_.saga_id;
   fields.key = shown(about.key);
   return response_to(failure, shown(failure.reason), context_.log, fields);
 }

@@ -36,7 +36,7 @@ void put_off_message(JobRows& rows, const RetryPolicy& retry, WaitingMessage& me
                      const telemetry::Log& log) {
   failure.reason = job.shown(std::move(failure.reason));
   auto fields = job.about.log;
-  fields.saga = message.saga_id;
+  fields.saga = job.saga_id();
   if (fields.event.empty()) fields.event = message.message_id;
 
   const bool never_gives_up = is_retried_for_ever(job, failure);
@@ -63,7 +63,9 @@ void finish_message(JobRows& rows, const std::string& queue, const WaitingMessag
   if (!message.stuck) return;
   say_resumed(rows.transaction, rows.speaker, message, v1::StepResumed::HANDLED, "", rows.now);
   ++rows.tally.resumed;
-  log.info("no longer stuck", job.about.log);
+  auto fields = job.about.log;
+  fields.saga = job.saga_id();
+  log.info("no longer stuck", fields);
 }
 
 }  // namespace quadrille::runtime
