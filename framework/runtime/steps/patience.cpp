@@ -35,6 +35,7 @@ WaitingMessage parked(const StuckStep& stuck, TimePoint now) {
   message.reason = stuck.reason;
   message.reason_class = stuck.reason_class;
   message.step = stuck.step;
+  message.saga_id = stuck.cause.saga_id;
   message.stuck = true;
   message.attempts = stuck.attempts;
   message.first_failed_at = message.due_at = now;
