@@ -204,7 +204,7 @@ class Stories : public ::testing::Test {
     std::vector<std::shared_ptr<Participant>> participants;
     std::deque<testing::Role> roles;
   };
-  const SeededRandom random_{std::getenv("STORY_SEED") ? std::stoul(std::getenv("STORY_SEED")) : 1};
+  const SeededRandom random_{1};
   std::ostringstream said_;
   std::map<std::string, Cast> casts_;
   memory::MemoryStore unused_{system_clock()};
