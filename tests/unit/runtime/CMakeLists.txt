@@ -9,7 +9,7 @@ quadrille_tests(engine_bench_tests IN runtime_test
   SOURCES backlog_test.cpp crashes_test.cpp external_events_test.cpp inbox_test.cpp read_guard_test.cpp rejected_events_test.cpp
           reruns_test.cpp step_session_test.cpp step_spans_test.cpp submit_test.cpp watchdog_test.cpp
   DEPS patterns_contract quadrille::memory quadrille::runtime spdlog::spdlog)
-quadrille_tests(story_tests IN runtime_test
+quadrille_tests(transcript_tests IN runtime_test
   SOURCES stories_test.cpp ../../support/patterns/mix_store.cpp
   DEPS errand_contract licence_contract patterns_contract quadrille::orchestrator quadrille::runtime quadrille::testing spdlog::spdlog)
 quadrille_tests(text_tests IN runtime_test
