@@ -5,6 +5,7 @@
 #include "replay/casefile/case_events.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 
 namespace quadrille::cases {
