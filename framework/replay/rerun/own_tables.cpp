@@ -33,6 +33,7 @@ void OwnTables::calibrate(const Plan& plan) {
   for (const auto& item : plan.items) {
     if (!item.run || item.run->record == nullptr || item.run->may_be_repeated_notice()) continue;
     for (const auto& effect : item.run->record->effect())
+      // A statement that may not or can no longer be tried counts like one whose result differs.
       if (effect.function() == "sql" && !effect.argument().empty() &&
           (is_superuser || !can_run() || contradicts(effect)))
         unlike_.insert(&effect);

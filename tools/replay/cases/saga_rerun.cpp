@@ -52,6 +52,8 @@ std::map<std::string, std::string> doubtful_events(const SagaRerun& rerun) {
   for (const auto& [program, report] : rerun.reports) {
     if (!report.key().empty() && report.could_not().empty()) carriers.insert(report.participant());
     for (const auto& run : report.run())
+      // Such a run has given no events, has rested on an assumption, or has changed events that its program cannot
+      // carry on to the next step.
       if (run.stopped() || !run.assumed().empty() || run.verdict() == casefile::v1::NEW_ERROR ||
           (report.key().empty() && run.verdict() == casefile::v1::DIFFERENT))
         if (const auto cause = cause_of(rerun.saga, report.participant(), run))
