@@ -8,6 +8,7 @@
 #include "replay/rerun/carried_events.hpp"
 #include "replay/rerun/compare.hpp"
 #include "replay/rerun/moved_runs.hpp"
+#include "replay/rerun/retimed_timer.hpp"
 #include "replay/rerun/step_records.hpp"
 
 #include <algorithm>
@@ -332,7 +333,9 @@ class AsRecorded {
     line.set_note(why);
     if (run.record == nullptr) return;
     tables_.note_changed(*run.record);
-    for (auto& text : EffectComparison(*run.record).differences(true)) line.add_difference(std::move(text));
+    const EffectComparison lost(*run.record);
+    for (auto& text : lost.differences(true)) line.add_difference(std::move(text));
+    line.set_retimed_timer(retimed_timer(plan_, lost, {}));
   }
 
   void tell_not_run(const Item& item) {
@@ -426,7 +429,9 @@ class AsRecorded {
     if (did.error.empty())
       for (auto& text : difference(part_, recorded, did.said)) line.add_difference(std::move(text));
     describe_effects(did.watch, line);
-    if (!did.watch.compares_effects)
+    if (did.watch.compares_effects)
+      line.set_retimed_timer(retimed_timer(plan_, did.watch.effects, did.armed_timers));
+    else
       line.add_unchecked("holds, timers, SQL and outside calls, because the recording has no step record");
     line.set_verdict(verdict_of(did, line));
   }

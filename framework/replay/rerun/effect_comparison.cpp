@@ -34,7 +34,7 @@ const control::v1::Effect* EffectComparison::match(const Effect& call) {
   const auto found =
       std::ranges::find_if(unused_, [&](const Effect* recorded) { return is_same_call(*recorded, call); });
   if (found == unused_.end()) {
-    if (!unused_.empty() || !record_->truncated()) added_.push_back("+ " + casefile::call_text(call));
+    if (!unused_.empty() || !record_->truncated()) added_.push_back(call);
     return nullptr;
   }
   if (found != unused_.begin() && reordered_.empty())
@@ -52,6 +52,12 @@ const control::v1::Effect* EffectComparison::counterpart(const Effect& changed) 
     if (fits && replaced_.insert(recorded).second) return recorded;
   }
   return nullptr;
+}
+
+std::vector<control::v1::Effect> EffectComparison::unmatched() const {
+  auto effects = added_;
+  for (const auto* effect : unused_) effects.push_back(*effect);
+  return effects;
 }
 
 void EffectComparison::note_derived_answer() {
@@ -90,7 +96,7 @@ std::vector<std::string> EffectComparison::differences(bool ran_to_end) const {
   std::vector<std::string> lines;
   for (const auto* effect : unused_)
     if (ran_to_end || (!added_.empty() && lines.empty())) lines.push_back("- " + casefile::call_text(*effect));
-  lines.insert(lines.end(), added_.begin(), added_.end());
+  for (const auto& effect : added_) lines.push_back("+ " + casefile::call_text(effect));
   if (lines.empty() && !reordered_.empty()) lines.push_back(reordered_);
   return lines;
 }

@@ -22,6 +22,8 @@ class EffectComparison {
   const Effect* counterpart(const Effect& changed);
   /// The recorded effects that the step has not repeated so far, in their order.
   [[nodiscard]] const std::vector<const Effect*>& unused() const { return unused_; }
+  /// The effects that the record lacks, and then the recorded ones that the step has not repeated.
+  [[nodiscard]] std::vector<Effect> unmatched() const;
   void note_unchecked(std::string what) { unchecked_.insert(std::move(what)); }
   /// The step derived an answer from its recorded outcome, so it does not ask for the key as the original run did.
   void note_derived_answer();
@@ -47,7 +49,7 @@ class EffectComparison {
   const control::v1::StepRecord* record_;
   std::vector<const Effect*> unused_;
   std::set<const Effect*> replaced_;
-  std::vector<std::string> added_;
+  std::vector<Effect> added_;
   std::string reordered_;
   std::set<std::string> unchecked_;
 };

@@ -134,8 +134,43 @@ TEST(StoryReruns, LeaveOutATimerThatItsArmingStepNowCancels) {
   };
   using ::testing::StartsWith;
   EXPECT_THAT(ending_if([](Step& step) { step.cancel_timer("Resume"); }), StartsWith("CANCELLED -> RUNNING"));
-  EXPECT_THAT(ending_if([](Step& step) { step.move_timer("Resume", 1min); }), StartsWith("CANCELLED as before"));
   EXPECT_THAT(ending_if([](Step& step) { step.give("pauses", 1); }), StartsWith("CANCELLED as before"));
+}
+
+TEST(StoryReruns, CannotTellTheEndingIfATimerIsDueAtAnotherTime) {
+  const auto ending_if = [](const Story& story, const std::string& changed, const std::function<void(Step&)>& change) {
+    return ending_of(story, story.rerun([&](const std::string& step, const Message&, Step& run) {
+      if (step == changed) change(run);
+      return true;
+    }));
+  };
+  const auto cannot_tell = [](const std::string& why) {
+    return ::testing::AllOf(::testing::HasSubstr("-> cannot tell the ending"), ::testing::HasSubstr("why: " + why));
+  };
+  const auto& returned = named("returned");  // in time, after a reminder
+  EXPECT_THAT(ending_if(returned, "Remind", [](Step& step) { step.move_timer("WriteOff", 1min); }),
+              cannot_tell("loans.Remind changes when WriteOff is due"));
+  const auto& expired = named("not booked");
+  EXPECT_THAT(ending_if(expired, "Open", [](Step& step) { step.deadline("Expire", 9h); }),
+              cannot_tell("checkout.Open changes when Expire is due"));
+
+  auto moved = returned;
+  for (auto& record : *moved.saga.mutable_header()->mutable_step_record())
+    if (record.step() == "Remind")
+      *record.add_effect() = parsed<quadrille::control::v1::Effect>(
+          "function: 'move_timer' argument: 'WriteOff' argument: '7200000 ms'");
+  EXPECT_THAT(ending_of(moved, moved.rerun()), cannot_tell("loans.Remind changes when WriteOff is due"));
+
+  auto had_less_time = expired;
+  for (auto& record : *had_less_time.saga.mutable_header()->mutable_step_record())
+    for (auto& effect : *record.mutable_effect())
+      if (effect.function() == "timer" && effect.argument(0) == "Expire") effect.set_argument(1, "5 ms");
+  EXPECT_THAT(ending_of(had_less_time, had_less_time.rerun()), cannot_tell("checkout.Open changes when Expire is due"));
+
+  // A timer without a recorded run is run at its new time.
+  const auto& booked = named("booked");
+  EXPECT_THAT(ending_if(booked, "Open", [](Step& step) { step.deadline("Expire", 9h); }),
+              ::testing::StartsWith("COMPLETED as before"));
 }
 
 TEST(StoryReruns, ShowWhatFollowsFromAChangedTimer) {

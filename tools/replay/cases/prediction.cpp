@@ -63,7 +63,7 @@ class EndingPredictor {
     // The rerun has gone on from the recorded events of such a step, so it does not show what follows.
     if (const auto thrower = std::ranges::find_if(runs_, &ReportedRun::surely_throws_anew); thrower != runs_.end())
       return thrower->as_failure(before.name);
-    for (const auto& doubt : {unknown_result(), missing_program(rerun_participants), unchecked_effect()})
+    for (const auto& doubt : {unknown_result(), missing_program(rerun_participants), unchecked_effect(), retimed_timer()})
       if (!doubt.empty()) return {Kind::cannot_tell, before.name, "", doubt};
 
     const auto now = keeps_its_course() ? before : ending_of(predicted_);
@@ -159,6 +159,13 @@ class EndingPredictor {
   [[nodiscard]] std::string unchecked_effect() const {
     for (const auto& one : runs_)
       if (!one.run.unchecked().empty()) return one.name() + " is not checked for " + one.run.unchecked(0);
+    return {};
+  }
+
+  [[nodiscard]] std::string retimed_timer() const {
+    for (const auto& one : runs_)
+      if (!one.run.retimed_timer().empty())
+        return one.name() + " changes when " + one.run.retimed_timer() + " is due; `case vary` runs it at that time";
     return {};
   }
 
