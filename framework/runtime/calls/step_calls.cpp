@@ -333,8 +333,8 @@ void StepCalls::step_threw(bool by_effect) {
   if (runs_command && own_verdict == Thrown::park)
     for (auto& call : records_)
       if (call.is_open() && call.has_answer()) abandon(call, run_.now);
-  // A step that asks to run later needs fresh answers then. A provider's own 429 is no such request, and a command
-  // never runs again by itself.
+  // A query that asks to run later is polling. A provider's own 429 is no such request, and a command never runs
+  // again by itself.
   const bool asks_again = current_thrown() == Thrown::not_yet || (!by_effect && is_handling_retry_after());
   if (asks_again && !runs_command) mark_polls();
 

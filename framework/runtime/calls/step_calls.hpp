@@ -94,7 +94,7 @@ class StepCalls {
   void keep_error(std::size_t index);
   /// Called while the step's exception is handled, which is that error of a call.
   void note_uncaught_error(std::size_t index);
-  /// A query that asks to be run again gets new answers then.
+  /// Marks a query's answered calls as polls, which hold up no other step and which its next run may leave out.
   void mark_polls();
   /// The step makes a new call instead of those that an operator has dismissed.
   void forget_dismissed_requests();

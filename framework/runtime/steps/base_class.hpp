@@ -10,7 +10,7 @@ struct BaseClass {
   /// A step that has made a call runs to its outcome before a step that would stop or compensate it. An older
   /// compensation may cancel the call by its key, or wait for its answer.
   bool finishes_callers = false;
-  /// A query that throws NotYet gets new answers in its next run.
+  /// The answered calls of a query that throws NotYet are polls; see CallRecord::is_poll().
   bool renews_polls = false;
   /// The calls that a compensation misses or fails are listed for an operator. An older one gets the calls themselves.
   bool lists_unreversed_calls = false;
