@@ -114,7 +114,9 @@ class RelayOnServers : public ::testing::Test, public runtime::Stopper {
   }
   std::size_t left() { return std::stoul(sql("SELECT count(*) FROM quadrille.outbox")); }
   bool await_empty() {
-    return embedded::await([&] { return left() == 0; }, patience);
+    pqxx::connection connection(database_.owner_url());
+    pqxx::nontransaction work(connection);
+    return embedded::await([&] { return work.exec("SELECT FROM quadrille.outbox LIMIT 1").empty(); }, patience);
   }
 
   /// Nothing lost; the first sending of each event in the order of its stream. How many were sent more than once.
