@@ -4,6 +4,7 @@
 
 #include <fstream>
 #include <set>
+#include <sstream>
 
 namespace quadrille {
 namespace {
@@ -30,6 +31,50 @@ TEST_F(JetStream, ReadsWhatFollowsAnEmptyHeader) {
     for (const auto& delivery : receiver->receive(10, milliseconds(100)))
       hops[delivery.message.headers.at("ce-id")] = delivery.message.headers.at("ce-hops");
   EXPECT_EQ(hops, (std::map<std::string, std::string>{{"ours", "0"}, {"another's", "0"}}));
+}
+
+TEST_F(JetStream, PullsAgainAfterAnOrdinaryStatusAndWarnsOfAnyOther) {
+  const embedded::NatsServer server({.folder = folder_.path()});
+  const auto broker = connect(server.url());
+  auto patient = topology();
+  patient.consumers[0].ack_wait = std::chrono::hours(1);
+  broker->ensure(patient);
+  const auto receiver = broker->receiver();
+  struct Case {
+    std::string status;
+    std::string next_request{};  ///< if it follows at once
+    bool warns = false;
+  };
+  int count = 0;
+  for (const auto& [status, next_request, warns] :
+       std::vector<Case>{{"408 Request Timeout", R"({"batch":15,"expires":4000000000})"},
+                         {"404 No Messages", R"({"batch":15,)"},
+                         {"409 Exceeded MaxRequestBatch of 3", R"({"batch":3,)"},
+                         {"409 Leadership Change"},
+                         {"409 Server Shutdown"},
+                         {"409 Consumer Deleted", "", true}}) {
+    const auto consumer = "scripted-order-" + std::to_string(++count);
+    support::RawClient script(server.port());
+    script.say("CONNECT {\"headers\": true}\r\nSUB $JS.API.CONSUMER.MSG.NEXT.EVT." + consumer + " 1\r\nPING\r\n");
+    script.hear("PONG");
+    receiver->listen({"tester-order-1", consumer});
+    EXPECT_TRUE(receiver->receive(1, {}).empty());
+    std::istringstream request(script.hear("000}"));
+    std::string inbox;
+    while (request >> inbox && !inbox.starts_with("_INBOX")) continue;
+    const auto headers = "NATS/1.0 " + status + "\r\n\r\n";
+    const auto size = " " + std::to_string(headers.size());
+    script.say("HPUB " + inbox + size + size + "\r\n" + headers + "\r\nPING\r\n");
+    script.hear("PONG");
+    ASSERT_EQ(publish(*broker, "behind the status"), Published::stored);
+    receiver->ack(receiver->receive(1, answer_limit()));
+    EXPECT_TRUE(receiver->receive(1, {}).empty());
+    if (!next_request.empty()) {
+      EXPECT_NE(script.hear("000}").find(next_request), std::string::npos) << status;
+    }
+    EXPECT_EQ(warnings().find("consumer " + consumer + " of stream EVT answers " + status) != std::string::npos, warns)
+        << warnings();
+  }
 }
 
 TEST_F(JetStream, AnswersOnlyWhereAnswersGo) {

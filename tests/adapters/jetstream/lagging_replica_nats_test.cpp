@@ -1,5 +1,6 @@
 #include "adapters/jetstream/jetstream_fixture.hpp"
 #include "jetstream/stream_admin.hpp"
+#include "jetstream/stream_follower.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -73,6 +74,19 @@ TEST_F(LaggingReplica, ReadFailsOnAGapOrWithoutALeader) {
   store("121");
   EXPECT_THROW(read(), Error);
   EXPECT_EQ(read(), "121");
+  store("2121");
+  jetstream::StreamFollower follower(settings_, "EVT", "evt.>");
+  const auto read_range = [&](std::uint64_t first, std::uint64_t last) {
+    std::string all;
+    follower.receive_all({.first = first, .last = last}, [&](std::span<const Delivery> batch) {
+      for (const auto& one : batch) all += one.message.payload;
+    });
+    return all;
+  };
+  EXPECT_EQ(read_range(1, 7), "1212121");
+  EXPECT_EQ(read_range(3, 5), "121");
+  lagging_consumers_ = 1;
+  EXPECT_THROW(read_range(3, 5), Error) << "the messages outside the range do not make up for one within it";
   has_leader_ = false;
   EXPECT_THROW(read(), Error);
 }

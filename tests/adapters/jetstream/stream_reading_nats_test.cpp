@@ -133,6 +133,11 @@ TEST_F(StreamReading, ReadsEventsCountsOtherMessagesAndResumesOnlyAfterTheSameOn
     EXPECT_TRUE(follower.drained());
   }
 
+  follower.resume_after(5, TimePoint{});
+  EXPECT_FALSE(follower.drained());
+  EXPECT_TRUE(
+      eventually([&] { return follower.receive(1, std::chrono::milliseconds(1)).empty() && follower.drained(); }));
+
   support::RawClient foreign(server_.port());
   foreign.say("CONNECT {\"headers\": true}\r\nHPUB evt.1.x 22 23\r\nNATS/1.0\r\na:\r\nb: 2\r\n\r\nx\r\n");
   EXPECT_THAT(follower.receive_exact(answer_limit()).value_or(Delivery{}).message.headers,
