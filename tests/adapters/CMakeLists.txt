@@ -6,7 +6,8 @@ quadrille_tests(quick_adapter_tests IN ports_test
           jetstream/topology_nats_test.cpp jetstream/wire_test.cpp
           postgres/append_order_pg_test.cpp postgres/connections_pg_test.cpp postgres/older_pending_pg_test.cpp
           postgres/parameters_pg_test.cpp postgres/pipeline_pg_test.cpp postgres/postgres_pg_test.cpp
-          postgres/step_sql_pg_test.cpp postgres/translate_test.cpp
+          postgres/step_sql_pg_test.cpp postgres/translate_test.cpp postgres/call_starts_pg_test.cpp
+          postgres/outlook_pg_test.cpp
   DEPS ${libraries} OpenSSL::Crypto)
 quadrille_tests(adapter_tests IN system_test
   SOURCES postgres/cost_pg_test.cpp postgres/growth_pg_test.cpp postgres/migrate_pg_test.cpp postgres/migrate_together_pg_test.cpp

@@ -58,5 +58,32 @@ TEST(Postgres, FailsTheCommitOfAnAttemptThatWasTakenOver) {
   EXPECT_NO_THROW(commit(&KeyLocks::end_or_fail, "other"));
 }
 
+TEST(Postgres, BlamesTheOnlyJobOfAProcessThatHasEnded) {
+  const support::TemporaryDatabase database;
+  const auto store = postgres::connect({.url = database.service_url(), .application_name = "test"});
+  const auto transaction = store->begin();
+  auto& locks = transaction->key_locks();
+  EXPECT_EQ(
+      transaction->leases().acquire(std::vector<std::string>{"instance/alive"}, "alive", std::chrono::hours(1)).size(),
+      1U);
+  const std::vector<KeyLocks::Attempt> attempts{{"a", "one", "single", 1},      {"b", "one", "single", 2},
+                                                {"c", "reserved", "single", 0}, {"d", "one", "double", 1},
+                                                {"e", "two", "double", 1},      {"f", "one", "alive", 1}};
+  locks.begin(attempts);
+  const auto blames = [&] {
+    std::string all;  // unknown, own, another job's or shared
+    for (const auto& [key, attempt] : locks.lock(std::vector<std::string>{"a", "b", "c", "d", "e", "f"}).attempts)
+      all += std::string_view("-!as").at(static_cast<std::size_t>(attempt.blame));
+    return all;
+  };
+  EXPECT_EQ(blames(), "!!----");
+  locks.share_blame("double");
+  locks.end(std::span(attempts).subspan(4, 1));
+  EXPECT_EQ(blames(), "!!-s-");
+  locks.blame("single", "reserved");
+  locks.share_blame("single");
+  EXPECT_EQ(blames(), "aa!s-");
+}
+
 }  // namespace
 }  // namespace quadrille

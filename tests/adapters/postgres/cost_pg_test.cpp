@@ -44,26 +44,6 @@ class StoreCost : public ::testing::Test {
   const std::vector<std::string> steps_{"Late"};
 };
 
-TEST_F(StoreCost, OutlookShowsOwnCommitsAtOnceAndOthersAfterASurvey) {
-  ASSERT_TRUE(surveys_until([](const Outlook& outlook) {
-    return outlook.next_timer == TimePoint::max() && outlook.next_pending == TimePoint::max() && !outlook.has_outbox;
-  }));
-  arm(*store_, now_);
-  EXPECT_LE(store_->outlook().next_timer, now_);
-  const auto later = now_ + std::chrono::hours(1);
-  commit(*store_, [&](Transaction& transaction) {
-    transaction.pending().put_waiting(
-        "tester",
-        std::vector<WaitingMessage>{{.message_id = "a", .stream = {"thing", "a"}, .version = 1, .due_at = later}});
-  });
-  EXPECT_LE(store_->outlook().next_pending, later);
-  const auto earlier = now_ - std::chrono::hours(1);
-  arm(*other_, earlier);
-  ASSERT_TRUE(surveys_until(
-      [&](const Outlook& outlook) { return outlook.next_timer == earlier && outlook.next_pending == later; }));
-  EXPECT_EQ(store_->begin()->deadlines().take_due(now_, 10, steps_).size(), 2U);
-}
-
 TEST_F(StoreCost, TimerOfAnotherProcessIsFoundWithoutASurvey) {
   store_->await_ring({});  // begins to listen
   ASSERT_TRUE(surveys_until([](const Outlook& outlook) { return outlook.timers_from() == TimePoint::max(); }));

@@ -54,6 +54,9 @@ TEST_F(BinaryArrays, KeepRandomElementsInBothForms) {
     expect_elements("bigint", arrays[1], expected[1]);
     expect_elements("bytea", arrays[2], expected[2]);
   }
+  EXPECT_EQ(from_bytea("\\x00ff1a"), std::string("\0\xff\x1a", 3));
+  for (const auto* wrong : {"", "abcd", "\\x0", "\\x0g"})
+    EXPECT_THROW(static_cast<void>(from_bytea(wrong)), Error) << wrong;
 }
 
 TEST_F(BinaryArrays, JoinedWritesStoreOneRowWithoutArrays) {

@@ -166,6 +166,19 @@ TEST(Postgres, RingsFromOneProcessToAnotherAndCoalescesRings) {
   int heard = 1;
   while (reader->await_ring(milliseconds(300))) ++heard;
   EXPECT_LT(heard, 500) << "ten thousand commits must not be ten thousand notifications";
+
+  pqxx::connection owner(database.owner_url());
+  pqxx::nontransaction(owner).exec("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'tester'");
+  const auto listen = [&] {
+    reader->await_ring(milliseconds(10));
+    return false;
+  };
+  EXPECT_THROW(static_cast<void>(embedded::await(listen, seconds(60))), Error);
+  EXPECT_TRUE(reader->await_ring({})) << "a ring may have been missed";
+
+  const auto pooled = postgres::connect({.url = settings.url, .pooling = Pooling::transaction});
+  for (int poll = 0; poll < 3; ++poll) EXPECT_TRUE(pooled->await_ring(seconds(60))) << "it polls instead";
+  EXPECT_TRUE(embedded::await([&] { return !pooled->await_ring({}) || !pooled->await_ring({}); }, seconds(60)));
 }
 
 TEST(Postgres, ServesTheServicesOwnStatementsInTheSameTransaction) {
@@ -235,6 +248,22 @@ TEST(Postgres, ForgetsWhatWasHeardOfADayWithoutAPartition) {
       "RETURNING 1");
   postgres::connect({.url = database.service_url(), .application_name = "test"})->maintain();
   EXPECT_EQ(ask("SELECT string_agg(message_id, ',') FROM quadrille.inbox_default"), "unreadable");
+
+  // An event from before the expiry is a duplicate, although its row is gone.
+  ask("INSERT INTO quadrille.identity (participant, expired_before) VALUES ('tester', CURRENT_DATE - 10) RETURNING 1");
+  const auto store = postgres::connect({.url = database.service_url(), .application_name = "test"});
+  const auto claim = [&](const std::string& id, int days) {
+    const auto now = store->now();
+    const auto transaction = store->begin();
+    transaction->inbox().claim_last("tester",
+                                    std::vector<Inbox::Key>{{new_uuid(), now}, {id, now - std::chrono::days(days)}});
+    transaction->commit();
+  };
+  EXPECT_THROW(claim("expired", 20), Contention);
+  for (const int days : {0, 8}) {
+    EXPECT_NO_THROW(claim("of " + std::to_string(days), days));
+    EXPECT_THROW(claim("of " + std::to_string(days), days), Error);
+  }
 }
 
 TEST(Postgres, HousekeepingWorksAroundTheLocksOfOthers) {

@@ -1,5 +1,7 @@
 // What becomes of the statements that a step's author has written.
 #include "adapters/postgres/own_tables.hpp"
+#include "ports/history_store.hpp"
+#include "ports/pipeline.hpp"
 #include "ports/row_locks.hpp"
 #include "ports/step_sql.hpp"
 #include "quadrille/sql.hpp"
@@ -58,6 +60,7 @@ TEST_F(StepStatements, TransactionControlAndErrorsStayWithinTheStep) {
                                                         {"BEGIN;1;!", "22012 broken "},
                                                         {"1;SAVEPOINT a;2;!;ROLLBACK TO a;RELEASE a;3", "22012 =13"},
                                                         {"SAVEPOINT a;!;RELEASE a", "22012 broken broken "},
+                                                        {"BEGIN;SAVEPOINT a;COMMIT;ROLLBACK TO a", "retry retry "},
                                                         {"1;2;undo;3", "=3"},
                                                         {"undo;BEGIN;1;!;undo;2;ROLLBACK;3", "22012 refused =23"},
                                                         {"BEGIN READ ONLY;1", "retry retry "},
@@ -80,6 +83,93 @@ TEST_F(StepStatements, TransactionControlAndErrorsStayWithinTheStep) {
               ::testing::EndsWith("such as `GRANT SELECT ON TABLE secrets TO quadrille_service`"));
   EXPECT_THROW(store_->begin()->sql("DO $$ BEGIN RAISE deadlock_detected; END $$", {}), Contention);
   EXPECT_THROW(store_->begin()->sql("DO $$ BEGIN RAISE serialization_failure; END $$", {}), Contention);
+}
+
+TEST_F(StepStatements, RunWithTheirOwnSettingsAndLeaveNothingInTheSession) {
+  const std::string state =
+      "SELECT concat_ws(' ', current_setting('enable_seqscan'), current_setting('lock_timeout'), "
+      "current_setting('statement_timeout'), (SELECT count(*) FROM pg_cursors WHERE name = 'open'), "
+      "(SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()), to_regclass('scratch'))";
+  auto transaction = store_->begin();
+  const auto in_step = [&](const std::string& query) { return transaction->step_sql(query, {}).at(0).at(0); };
+  transaction->limit_lock_waits(std::chrono::seconds(7));
+  EXPECT_THROW(in_step("SELECT 1 / 0"), SqlError);
+  EXPECT_EQ(in_step(state), "on 7s 30s 0 0");
+  for (const auto* statement : {"SET statement_timeout = '99s'", "DECLARE open CURSOR FOR SELECT 1",
+                                "SELECT pg_advisory_lock(1)", "CREATE TEMP TABLE scratch ()"})
+    transaction->step_sql(statement, {});
+  EXPECT_EQ(in_step(state), "on 7s 99s 1 1 scratch");
+  transaction->end_step_sql();
+  EXPECT_EQ(value(*transaction, state), "off 7s 30s 0 0");
+  in_step("SELECT pg_advisory_lock(1)");
+  transaction.reset();
+  transaction = store_->begin();
+  EXPECT_EQ(value(*transaction, state), "off 0 30s 0 0");
+
+  // undo_sql() keeps the changes of counted resources.
+  const std::string undo = "ROLLBACK TO quadrille_sql";
+  in_step("SELECT 1");
+  EXPECT_TRUE(transaction->quantities().add("seats", 5));
+  transaction->step_sql(undo, {});
+  EXPECT_EQ(transaction->quantities().find("seats").value_or(Quantities::Quantity{}).total, 5);
+  EXPECT_FALSE(transaction->quantities().add("stock", -1));
+  const auto other = store_->begin();
+  EXPECT_TRUE(other->quantities().add("stock", 1));
+  other->commit();
+  EXPECT_THROW(transaction->step_sql(undo, {}), Contention);
+}
+
+TEST_F(StepStatements, DeferredOnesAreSentTogetherAndEachFaultIsTracedToItsStatement) {
+  create("CREATE TABLE marks (n int)");
+  // A digit inserts itself. "?" has another result than expected, "!" has wrong data, and "x" is a wrong statement.
+  // "u" updates, and "t" takes a turn.
+  const auto play = [&](const std::string& script, bool assumes) {
+    std::vector<DeferredStatement> statements;
+    for (const char one : script) {
+      auto& statement = statements.emplace_back(
+          DeferredStatement{"INSERT INTO marks VALUES ($1)", {{one}}, {"marks"}, {}, one == 't', false, one == '?'});
+      if (one == 'u') statement.write.kind = SqlWrite::Kind::overwrites;
+      if (one == 'u' || one == 't' || one == '?') statement.parameters = {"0"};
+      if (one == '?') statement.text += " RETURNING n";
+      if (one == 'x') statement.text = "INSERT INTO nowhere VALUES ($1)";
+    }
+    std::vector<const DeferredStatement*> pointers;
+    pointers.reserve(statements.size());
+    for (const auto& statement : statements) pointers.push_back(&statement);
+    const auto transaction = store_->begin();
+    std::string result;
+    if (assumes && !transaction->pipeline()->assume_sent(pointers)) result = "unsent ";
+    const auto faults = assumes ? DeferredFaults{} : transaction->send_deferred(pointers);
+    for (const auto index : faults.changed) result += "changed " + std::to_string(index) + " ";
+    if (faults.failed) return result + (faults.is_about_data ? "data " : "failed ") + std::to_string(*faults.failed);
+    try {
+      return result +
+             value(*transaction,
+                   "SELECT concat_ws(' ', string_agg(n::text, ''), (SELECT string_agg(mode, ' ' ORDER BY mode) "
+                   "FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()), "
+                   "current_setting('lock_timeout'), current_setting('statement_timeout')) FROM marks");
+    } catch (const WrongAssumption&) {
+      return std::string("wrong");
+    }
+  };
+  for (const auto& [script, sent, assumed] : std::vector<std::array<std::string, 3>>{
+           {"1234", "1234 ShareLock 0 30s", "1234 ShareLock 0 30s"},
+           {"1u2", "102 ExclusiveLock 0 30s", "102 ExclusiveLock 0 30s"},
+           {"1t", "10 ExclusiveLock ShareLock 0 30s", "10 ExclusiveLock ShareLock 0 30s"},
+           {"12345", "12345 ShareLock 0 30s", "unsent 0 30s"},
+           {"1?", "changed 1 10 ShareLock 0 30s", "unsent 0 30s"},
+           {"?2345?7", "changed 0 changed 5 0234507 ShareLock 0 30s", "unsent 0 30s"},
+           {"1!3", "data 1", "wrong"},
+           {"12x", "failed 2", "wrong"},
+           {"!234x", "data 0", "unsent 0 30s"},
+           {"1?345!7", "changed 1 data 5", "unsent 0 30s"}})
+    for (const bool assumes : {false, true}) {
+      // On a busy machine, a statement may fail because it is slow.
+      std::string result;
+      const auto& expected = assumes ? assumed : sent;
+      for (int tries = 0; tries < 50 && result != expected; ++tries) result = play(script, assumes);
+      EXPECT_EQ(result, expected) << script;
+    }
 }
 
 TEST_F(StepStatements, AreFollowedThroughViewsFunctionsAndTriggers) {
@@ -228,6 +318,10 @@ TEST_F(StepStatements, NestedTransactionLeavesItsCommitToTheCaller) {
       (std::vector<SqlRow>{{std::nullopt, "a"}, {"", "b"}}));
   nested->end_step_sql();
   nested->events().append_last({support::happened("kept", 1)});
+  nested->history()->append(std::vector<HistoryStore::Record>{{"saga", "unwanted"}});
+  nested->commit();
+  nested = nested_in(execute, true);
+  nested->history()->append(std::vector<HistoryStore::Record>{{"saga", "first"}, {"saga", "second"}});
   nested->commit();
   nested.reset();
   EXPECT_THAT(std::span(sent).last(2),
@@ -236,6 +330,11 @@ TEST_F(StepStatements, NestedTransactionLeavesItsCommitToTheCaller) {
   EXPECT_EQ(as_owner(keys), "");
   caller->commit();
   EXPECT_EQ(as_owner(keys), "kept");
+  const auto unrecorded = connect({.url = settings_.url, .step_record_retention = {}});
+  const auto transaction = unrecorded->begin();
+  transaction->history()->append(std::vector<HistoryStore::Record>{{"saga", "unwanted"}});
+  EXPECT_THAT(transaction->history()->records(std::vector<std::string>{"saga"}, 0),
+              ::testing::ElementsAre(::testing::Pair(1U, "first"), ::testing::Pair(2U, "second")));
 }
 
 }  // namespace
