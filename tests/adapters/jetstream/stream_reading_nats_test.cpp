@@ -66,6 +66,10 @@ TEST_F(StreamReading, FollowsEachKindOfStreamAndRemovesNothing) {
   EXPECT_EQ(api("STREAM.INFO.QUEUE")["state"]["messages"], 6);
   EXPECT_EQ(merged({.streams = {"INTEREST"}, .follow = true}, "cc."), "cc.") << "the server keeps none of them";
   EXPECT_EQ(warned, "");
+  create("LOST", {{"retention", "workqueue"}});
+  const auto lose = [&] { EXPECT_EQ(broker_->ask("$JS.API.STREAM.DELETE.LOST", "", 1, answer_limit()).size(), 1U); };
+  EXPECT_THAT(FAILURE_IN(read_merged(settings_, {.streams = {"LOST"}, .follow = true}, {}, lose)),
+              ::testing::StartsWith("stop configuration: stream LOST: stream not found"));
   create("MIRROR", {{"subjects", nullptr}, {"mirror", {{"name", "A"}}}, {"max_consumers", 9}});
   EXPECT_EQ(merged({.streams = {"MIRROR"}, .follow = true}), "bcc.");
   EXPECT_EQ(warned, "stream MIRROR is polled without a consumer; messages that are removed at once are missed");

@@ -163,6 +163,7 @@ TEST_F(Dispatching, LearnsOfANewerVersionInTimeOrFromItsFirstEvent) {
     const auto newer = engine().handler().newer();
     return newer && newer->contains(type);
   };
+  EXPECT_TRUE(engine().handler().knows_older());
   note("second");
   round(498ms);
   EXPECT_FALSE(knows("second"));
