@@ -87,6 +87,28 @@ TEST_F(Versions, WhatIsLeftToTheNewerOneAfterItsPollStillComesBeforeWhatFollows)
   EXPECT_EQ(events_of("a").front().causation_id, first.message_id);
 }
 
+TEST_F(Versions, ARetiredEventThatAnOlderVersionHadAStepForIsParked) {
+  auto retired = placed("a");
+  retired.type = "stall.Retired";
+  auto dropped = confirmed("b", 1);
+  {
+    const auto transaction = store_.begin();
+    transaction->deployments().note_version("payment", "older", Names{retired.type, dropped.type});
+    transaction->commit();
+  }
+  start();
+  for (const auto& event : {retired, dropped}) publish(event);
+  const auto waiting = [&] { return store_.begin()->pending().find_waiting("payment", retired.id); };
+  ASSERT_TRUE(reaches([&] { return waiting() && applied(dropped.stream) == 1; }));
+  const auto message = waiting().value_or(WaitingMessage{});
+  EXPECT_EQ(message.state, Waiting::parked);
+  EXPECT_EQ(message.reason_class, ReasonClass::contract);
+  EXPECT_EQ(message.reason,
+            "an older version of payment had a step for the retired event stall.Retired; give this version an upcaster "
+            "for it, or discard the message");
+  EXPECT_EQ(applied(retired.stream), 0U);
+}
+
 /// The program is linked with the event, and none of its steps emits it.
 TEST_F(Versions, AnAggregateWithAnEventOfAnotherVersionParksNothing) {
   {
