@@ -5,6 +5,7 @@
 #include "quadrille/spdlog.hpp"
 #include "runtime/calls/call_conflicts.hpp"
 #include "runtime/control/desk.hpp"
+#include "runtime/exports/exports.hpp"
 #include "runtime/pending/superseded.hpp"
 #include "runtime/webhooks/stored_notice.hpp"
 #include "unit/runtime/scripted_sql.hpp"
@@ -96,6 +97,7 @@ class Stories : public ::testing::Test {
     const auto& part = actor.role.part;
     if (verb == "tidy") return runtime::SupersededMessages(instance.loops->engine()).release(true, true);
     if (verb == "conflicts") return conflicts(part);
+    if (verb == "foreign") return give_notice_to(rest, part, instance);
     if (verb == "ask") return ask(part, instance, rest);
     const auto& step = part.step(name.substr(participant.size() + 1));
     const auto key = take_word(rest);
@@ -107,10 +109,12 @@ class Stories : public ::testing::Test {
       ASSERT_TRUE(instance.loops->notices().accept(std::span(&notice, 1)));
       return;
     }
-    const runtime::CommandRequest request{.idempotency_key = key,
-                                          .hash = "h" + std::to_string(rest.size()),
-                                          .trace_context = next_traceparent(""),
-                                          .webhook = verb == "hook"};
+    const runtime::CommandRequest request{
+        .idempotency_key = key,
+        .hash = "h" + std::to_string(rest.size()),
+        .trace_context = next_traceparent(""),
+        .webhook = verb == "hook",
+        .if_match = verb == "stale" ? std::optional<std::string>("\"0\"") : std::nullopt};
     try {
       auto& commands = instance.loops->commands();
       const auto response = verb == "submit"
@@ -148,6 +152,18 @@ class Stories : public ::testing::Test {
     world_ = std::make_unique<StoryWorld>(no_tables_);
     for (auto& role : roles) world_->add(role);
     for (const auto& instance : world_->instances()) world_->step(*instance, StoryWorld::Loop::leases);
+  }
+
+  /// The first stored notice becomes one that another version has stored for this step.
+  void give_notice_to(const std::string& step, const runtime::Part& part, const StoryWorld::Instance& instance) {
+    const auto queue = runtime::notice_queue(part.name());
+    const auto transaction = world_->store_of(instance).begin();
+    const auto id = transaction->pending().look(queue, {}, 1).at(0).message_id;
+    auto notice = transaction->pending().find_waiting(queue, id).value_or(WaitingMessage());
+    notice.step = step;
+    transaction->pending().remove_waiting(queue, std::span(&id, 1));
+    transaction->pending().put_waiting(queue, std::span(&notice, 1));
+    transaction->commit();
   }
 
   /// $first stands for the id of the participant's first pending message.

@@ -73,6 +73,7 @@ struct Script {
     if (verb == "call") step.call(what, send);
     if (verb == "bank") step.call("bank", what, send);
     if (verb == "decline") step.call(what, [&](const std::string& key) { return !send(key).empty(); });
+    if (verb == "void") step.call(what, [&](const std::string& key) { static_cast<void>(send(key)); });
     if (verb == "once") step.call_once(what, send);
     if (verb == "read") static_cast<void>(step.read(what, [&] { return send(""); }));
     if (verb == "try") try {
