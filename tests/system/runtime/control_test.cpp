@@ -113,6 +113,13 @@ TEST_F(ControlTest, EveryInstanceSaysHowItIs) {
   EXPECT_EQ(status.database().waiting(0).reason_class(), v1::BUSINESS);
   EXPECT_FALSE(status.database().has_slot_lag_bytes());
   EXPECT_GE(status.consumer_size(), 16);
+  EXPECT_EQ(status.instances(), 1U);
+  EXPECT_GE(status.at().seconds(), status.started_at().seconds());
+  EXPECT_TRUE(std::ranges::any_of(status.consumer(), [](const auto& consumer) {
+    return consumer.name().starts_with("payment-order-") && consumer.delivered() > 0;
+  })) << status.ShortDebugString();
+  EXPECT_EQ(asking::Asker(broker_).instances({"payment"}, false, std::chrono::hours(1)).at(0).status().consumer_size(),
+            0);
 }
 
 TEST_F(ControlTest, ASlowDatabaseIsSaidInTime) {

@@ -23,6 +23,9 @@ class ManualPage : public ::testing::Test {
     one->add_option_group("Group")->add_option("--to", text_, "Target")->check(CLI::ExistingFile);
     one->add_option("--size", number_)->check(CLI::PositiveNumber);
     one->add_option("--skip", texts_, "It may be repeated")->check(CLI::Validator([](auto&) { return ""; }, "ODD"));
+    auto* deep = one->add_subcommand("deep", "Further down.");
+    deep->add_option("--path", text_, "Any")->check(CLI::ExistingPath);
+    deep->add_option("--in", text_, "Folder")->check(CLI::ExistingDirectory);
     command_->add_flag("--force")->description("Anyway")->needs(level)->excludes(tags);
   }
 
@@ -87,6 +90,13 @@ Only one.
 - `--size INT`: Must be positive.
 - `--skip TEXT`: It may be repeated. Takes: ODD.
 - `--to FILE`: Target.
+
+### my-tool copy one deep
+
+Further down.
+
+- `--path PATH(existing)`: Any.
+- `--in DIR`: Folder.
 
 ### Exit status
 

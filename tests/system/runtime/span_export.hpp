@@ -23,6 +23,7 @@ class SpanExport : public ::testing::Test {
                       {"OTEL_BSP_EXPORT_TIMEOUT", "0"}});
     auto settings = trace_settings({}, "payment", [&](const std::string& name) { return variables[name]; });
     settings.exporter.first_retry = std::chrono::milliseconds(2);
+    settings.headers_file = headers_file_;
     return make_span_exporter(settings, warn());
   }
   telemetry::SpanExporter::Warn warn() {
@@ -42,6 +43,7 @@ class SpanExport : public ::testing::Test {
     return copy;
   }
 
+  std::string headers_file_;
   std::mutex mutex_;
   std::vector<std::string> warnings_;
 };

@@ -1,5 +1,8 @@
+#include "local_servers/embedded/child_process.hpp"
 #include "system/runtime/span_export.hpp"
 #include "telemetry/otlp_encoding.hpp"
+
+#include <fstream>
 
 namespace quadrille::runtime {
 namespace {
@@ -18,6 +21,9 @@ TEST_F(SpanExport, RepeatsTheSameRequestAfterEachRetryableStatusOnOneConnection)
         response.status = std::array{429, 502, 503, 504, 200}.at(number);
       },
       std::move(server));
+  const embedded::TemporaryFolder folder;
+  headers_file_ = folder.path() / "headers";
+  std::ofstream(headers_file_) << "Token:secret\nContent-Type:text/plain\nContent-Encoding:br\n";
   auto exporter = exporter_for(collector.url());
   exporter->add({span_named("first")});
   ASSERT_TRUE(collector.await("first", 5));
@@ -25,6 +31,14 @@ TEST_F(SpanExport, RepeatsTheSameRequestAfterEachRetryableStatusOnOneConnection)
   const auto requests = collector.received();
   for (const auto& request : requests) {
     EXPECT_EQ(request.body, requests[0].body);
+    const auto header = [&](const std::string& name) {
+      const auto found = request.headers.find(name);
+      return found == request.headers.end() ? "" : found->second;
+    };
+    EXPECT_THAT(header("User-Agent"), HasSubstr("Quadrille-OTLP-Exporter-Cpp/"));
+    EXPECT_EQ(header("Token"), "secret");
+    EXPECT_EQ(header("Content-Type"), "application/x-protobuf");
+    EXPECT_EQ(header("Content-Encoding"), "");
     EXPECT_EQ(request.client_port, requests[0].client_port);
   }
 }

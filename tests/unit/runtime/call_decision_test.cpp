@@ -56,6 +56,17 @@ TEST_F(CallDecisions, ACaughtErrorIsReplayedWhileALaterCallStands) {
   EXPECT_EQ(decide("first card").action, Action::replay_error);
 }
 
+TEST_F(CallDecisions, OnlyADismissedCallIsMadeAgainBeforeOneThatStands) {
+  auto& first = add("hold", State::voided);
+  add("charge", State::answered);
+  EXPECT_EQ(decide("hold").reason, Reason::passed_over);
+  first.first_sent_at = {};
+  EXPECT_EQ(decide("hold").action, Action::send) << "an operator has asked for that";
+  first.status.source = Source::operator_;
+  EXPECT_EQ(decide("hold").action, Action::begin);
+  EXPECT_EQ(decide("other").reason, Reason::passed_over);
+}
+
 TEST_F(CallDecisions, AnUnknownCallIsNotRepeatedAfterAnotherOne) {
   add("charge", State::unknown, Source::function, true);
   add("refund", State::answered, Source::function, true);

@@ -253,6 +253,16 @@ TEST_F(Deliveries, BeginAStreamOnceTheBrokerHasNothingOlder) {
   EXPECT_EQ(answer(5, {.pending = 1, .delivered = 5}), here);
   EXPECT_EQ(answer(5, {.pending = 1, .delivered = 4}), not_yet);
   EXPECT_EQ(answer(5, {.delivered = 4}), here);
+
+  // A restarted server may report the beginning of the same consumer up to a second off.
+  const auto answer_since = [&](const std::string& since) {
+    broker.report = [since](auto) { return std::vector<ConsumerProgress>{{.name = "other", .since = since}}; };
+    return beginning.ask({.message = message});
+  };
+  for (const auto* time : {"10Z", "10.999Z", "09.001Z"})
+    EXPECT_EQ(answer_since(std::string("2030-01-31T12:00:") + time), here) << time;
+  for (const auto* time : {"11Z", "09Z", "never"})
+    EXPECT_EQ(answer_since(std::string("2030-01-31T12:00:") + time), not_told) << time;
 }
 
 }  // namespace

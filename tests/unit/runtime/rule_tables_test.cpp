@@ -4,9 +4,11 @@
 #include "memory/memory_store.hpp"
 #include "runtime/calls/call_conflicts.hpp"
 #include "runtime/calls/call_journal.hpp"
+#include "runtime/calls/provider_gate.hpp"
 #include "runtime/commands/callers.hpp"
 #include "runtime/commands/responses.hpp"
 #include "runtime/control/health_monitor.hpp"
+#include "runtime/exports/exports.hpp"
 #include "runtime/steps/personal_text.hpp"
 #include "runtime/steps/retry_policy.hpp"
 #include "runtime/steps/supervision.hpp"
@@ -15,6 +17,7 @@
 #include "runtime/waits/old_answers.hpp"
 #include "runtime/webhooks/notice_order.hpp"
 #include "stall.pb.h"
+#include "support/scripted_job.hpp"
 
 #include <gtest/gtest.h>
 
@@ -72,6 +75,18 @@ TEST(RuleTables, AFailureCountsAndIsReportedByItsKind) {
     static_cast<void>(RetryPolicy().note_failure(
         message, {.kind = Failure::Kind::left, .waits_for = WaitsFor::other_version}, false, noon + waited));
     EXPECT_EQ(message.due_at, noon + waited + pause);
+  }
+}
+
+TEST(RuleTables, AJobRunsAgainWithoutAFailureAfterAFewRacesOrBusyLocks) {
+  using enum Failure::Kind;
+  for (const auto& [kind, runs, result] :
+       {std::tuple(contention, 6, contention), std::tuple(busy, 13, transient), std::tuple(permanent, 1, permanent)}) {
+    ScriptedJob job(Job::Description{});
+    int failed = 0;
+    for (; failed < 99 && job.result.failure() == nullptr; ++failed) job.fail({kind}, {}, {});
+    ASSERT_EQ(failed, runs);
+    EXPECT_EQ(job.result.failure()->kind, result);
   }
 }
 
@@ -273,6 +288,79 @@ TEST(RuleTables, AnOutageTakesThreeJobsAndTwoSecondsAndEndsGradually) {
   for (int i = 0; i < 2; ++i) EXPECT_FALSE(outages.note_failure("bank", "late", noon + 119s));
   for (const auto& [at, calls] : std::map<std::chrono::milliseconds, int>{{120s, 8}, {121s, 8}, {122s, 16}})
     EXPECT_EQ(admitted(at), calls);
+}
+
+TEST(RuleTables, ARunThatWasAdmittedOrHasAnUnknownResultIsNotHeldBack) {
+  // The bank is away, and one probe is due. The letters are an early admission, and requests that are answered,
+  // postponed, refused, fail, get an unknown result, fail in the runtime, or have another one within them.
+  const auto play = [](const std::string& requests) {
+    Outages outages;
+    for (const auto* job : {"a", "b", "c"}) static_cast<void>(outages.note_failure("bank", job, noon));
+    static_cast<void>(outages.note_failure("bank", "a", noon + 2s));
+    const std::string step = "Pay";
+    ProviderGate gate(outages, step, "a", noon + 2s);
+    std::string results;
+    const auto inner = [&] { results += 'a'; };
+    for (const char letter : requests) {
+      const ProviderGate::Terms terms{.was_uncaught = true, .is_own_error = [letter] { return letter == 'o'; }};
+      const auto request = [&] {
+        results += letter;
+        if (letter == 'p') throw RetryAfter(1s, "quota");
+        if (letter == 'r') throw Error(Disposition::park, "no");
+        if (letter == 'f') throw Error(Disposition::retry, "down");
+        if (letter == 'u' || letter == 'o') throw Unknown("it");
+        if (letter == 'n') gate.send("bank", inner, terms);
+      };
+      try {
+        letter == 'E' ? gate.admit_early("bank") : gate.send("bank", request, terms);
+      } catch (const Error&) {
+        results += gate.current_outage() ? "!" : "?";
+      }
+    }
+    return results;
+  };
+  std::string all;
+  for (const auto* requests : {"aa", "pa", "ra", "fa", "ua", "oa", "n", "Efa", "Ea", "EE"}) all += play(requests) + " ";
+  // A result has the requests that were sent, ! for an error that is due to the outage, and ? for any other.
+  EXPECT_EQ(all, "aa p?a r?a f!! u!a o?! na f!! a ! ");
+}
+
+TEST(RuleTables, OnlyTheCopyOfAnEventKeepsItsPlaceInItsStream) {
+  Event event;
+  event.id = "event";
+  event.stream = {"sale", "a"};
+  event.version = 3;
+  event.saga_id = "saga";
+  event.recorded_at = noon;
+  const Message copy{"till.sold", {{"A", "1"}, {"B", "2"}}, "{}"};
+  const auto fields = [](const WaitingMessage& row) {
+    EXPECT_EQ(std::tie(row.saga_id, row.due_at, row.first_failed_at), std::tuple(std::string("saga"), noon, noon));
+    return std::tuple(row.message_id, row.kind, row.stream.key, row.version);
+  };
+  const auto row = export_row(event, copy);
+  EXPECT_EQ(fields(row), std::tuple(export_id(event), PendingKind::copy, std::string("a"), std::uint64_t{3}));
+  const auto stored = copy_in(row).value_or(Message());
+  EXPECT_EQ(std::tie(stored.subject, stored.headers, stored.payload),
+            std::tie(copy.subject, copy.headers, copy.payload));
+  const auto rejection = export_row(event, std::nullopt);
+  EXPECT_EQ(fields(rejection),
+            std::tuple(rejection_id(event), PendingKind::rejection, std::string(), std::uint64_t{0}));
+  EXPECT_FALSE(copy_in(rejection));
+}
+
+TEST(RuleTables, ACallerFieldBelongsToACommandOrTheQueryOfAList) {
+  const auto is_taken = [](const std::function<void(Edge&)>& add_route) {
+    Edge edge;
+    edge.list<stall::Text>("/all", "");
+    edge.command<stall::Placed>("/other", "Place");
+    add_route(edge);
+    edge.caller_field<stall::Order>("id");
+    return FAILURE_IN(Callers(edge, "X-User").check_declarations()) == "none";
+  };
+  EXPECT_TRUE(is_taken([](Edge& edge) { edge.command<stall::Order>("/orders", "Place"); }));
+  EXPECT_TRUE(is_taken([](Edge& edge) { edge.list<stall::Order, stall::Text>("/orders", ""); }));
+  EXPECT_FALSE(is_taken([](Edge& edge) { edge.list<stall::Text, stall::Order>("/orders", ""); }));
+  EXPECT_FALSE(is_taken([](Edge& edge) { edge.webhook<stall::Order>("/orders", "Place", {}); }));
 }
 
 }  // namespace

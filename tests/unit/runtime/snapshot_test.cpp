@@ -93,6 +93,13 @@ TEST_F(Snapshots, SpareALongStreamItsBeginning) {
   EXPECT_EQ(last_run_.record.snapshot_version(), 200U);
 }
 
+TEST_F(Snapshots, OfAnAggregateInMemoryAreAsRare) {
+  KnownAggregates known(1);
+  Lapsing<Lapses<1>> participant;
+  lapse(participant, 105, &known);
+  EXPECT_EQ(lapse(participant, 1).read, 5U);
+}
+
 TEST_F(Snapshots, TheRecordOfARunHasItsDuration) {
   using std::chrono::system_clock;
   struct Slow {

@@ -2,6 +2,7 @@
 #include "runtime/commands/command_job.hpp"
 #include "runtime/commands/command_runner.hpp"
 #include "runtime/commands/submitted_calls.hpp"
+#include "runtime/records/step_recorder.hpp"
 #include "unit/runtime/engine_bench.hpp"
 
 namespace quadrille::scripted {
@@ -77,6 +78,24 @@ TEST_F(Submits, TheirCallsAreListedIfTheirStepFailsOrTheirCallerRollsBack) {
     runtime::store_proofs_of_commit(caller, call.job, {{{saga, call.name}, call}});
   });
   EXPECT_EQ(listed_after_timers(), (Texts{"failed", "rolled back", "unanswered"}));
+}
+
+TEST_F(Submits, TheRecordOfACommandHasRoomFor64KiBAndGivesItsBodyHalfOfThat) {
+  kiosk_.on_open = [](Step& step) {
+    for (int i = 0; i < 70; ++i) step.give(std::string(1'000, 'r'), 1);
+  };
+  // The body has 7 bytes besides its item, and an effect takes a little less than 1 KiB.
+  for (const auto& [item, body, effects] : {std::tuple(32'761U, 32'768U, 32), std::tuple(32'762U, 0U, 64)}) {
+    auto sale = command("a");
+    sale.set_item(std::string(item, 'i'));
+    const auto transaction = memory_.begin();
+    runtime::UnitOfWork unit(*part_, *transaction, {}, clock_.now());
+    unit.run(part_->step("Open"), sale, {"a", "saga"});
+    const auto& record = unit.tally().runs.back()->record;
+    EXPECT_EQ(record.command().size(), body);
+    EXPECT_EQ(record.effect_size(), effects);
+    EXPECT_TRUE(record.truncated());
+  }
 }
 
 TEST_F(Submits, AnIdempotencyKeyMayBeAQuotedString) {

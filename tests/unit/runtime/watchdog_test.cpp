@@ -1,4 +1,6 @@
 // The engine with its threads, beside steps that do not return.
+#include "memory/memory_broker.hpp"
+#include "runtime/control/health_monitor.hpp"
 #include "support/eventually.hpp"
 #include "unit/runtime/engine_bench.hpp"
 
@@ -65,6 +67,10 @@ TEST_F(Watchdog, NamesEachHangingStepOnceAndShowsTheLongest) {
   EXPECT_EQ(metric("steps_hanging{participant=\"kiosk\",step=\"Ship\""), 1);
   EXPECT_EQ(logged("step Ship has not returned for 10 s"), 1);
   EXPECT_EQ(logged("has not returned"), 2);
+  const memory::MemoryBroker broker;
+  const telemetry::Heartbeats heartbeats;
+  const auto health = runtime::HealthMonitor(memory_, broker, leases_, heartbeats, &engine()).readiness();
+  EXPECT_EQ(health.reasons.at("steps"), engine().health().hanging);
 }
 
 TEST_F(Watchdog, FailsAStepAtItsTimeoutAndCountsItsThreadUntilThatReturns) {
