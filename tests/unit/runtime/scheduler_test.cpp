@@ -140,6 +140,133 @@ TEST(Scheduler, AwaitedJobPassesAnAttemptThatWasRolledBack) {
   EXPECT_EQ(scheduler.take({100}, {}), std::vector{jobs[2]});
 }
 
+// Each letter is a job of one queue, with its place as its aggregate. After their load, a job has decided (d), has
+// decided and is blocked (b), must run again (r), must do so under its attempt (a), starts no step (e) or is still
+// taken (t).
+TEST(Scheduler, AJobKeepsItsKeysUnderAnAttemptOrWhileNothingDelaysItsCommit) {
+  const auto free_aggregates = [](const std::string& states) {
+    StepProfiles profiles({}, {.trial_runs = 0});
+    Scheduler scheduler(profiles);
+    for (int i = 0; const char state : states) {
+      scheduler.add(job_of(i, "queue", state == 'e' ? "" : "Charge", {std::to_string(i)}));
+      ++i;
+    }
+    std::vector<JobPtr> returned;
+    for (std::size_t i = 0; const auto& job : scheduler.take({100}, {})) {
+      const char state = states[i++];
+      if (state == 't') continue;
+      if (state == 'd' || state == 'b') job->result.set_decision({});
+      if (state == 'b') job->attempt.block("");
+      if (state == 'a') job->attempt.begin();
+      returned.emplace_back(job)->enter(Stage::queued);
+    }
+    scheduler.settle(returned);
+    std::string free;
+    for (std::size_t i = 0; i < states.size(); ++i) {
+      const auto aggregate = std::to_string(i);
+      scheduler.add(job_of(9, aggregate, "Ship"));
+      free += scheduler.take({.max_jobs = 9, .only_key = aggregate}, {}).empty() ? "-" : aggregate;
+    }
+    return free;
+  };
+  const std::map<std::string, std::string> cases{{"dd", "--"}, {"dr", "-1"}, {"rd", "01"},   {"bd", "01"},
+                                                 {"db", "-1"}, {"ad", "-1"}, {"da", "--"},   {"ra", "0-"},
+                                                 {"td", "--"}, {"tr", "-1"}, {"ded", "-1-"}, {"drd", "-12"}};
+  for (const auto& [states, free] : cases) EXPECT_EQ(free_aggregates(states), free) << states;
+}
+
+JobPtr job_with(Job::Description about, bool is_backlog = false) {
+  static struct Source final : JobSource {
+    Source() : JobSource({.is_backlog = true}) {}
+    void finished(std::span<const JobPtr>) override {}
+  } backlog;
+  if (about.key.empty()) about.key = "queue";
+  return std::make_shared<PlainJob>(is_backlog ? backlog : job_of(0, "", "")->source, std::move(about));
+}
+
+// The queue has events whose step has a limit (l), or is pending too (p), or cancels too (c); events with an unlimited
+// step (u) or without one (e); and commands (m).
+TEST(Scheduler, ACancellationPassesOnlyLimitedEventsThatNeedNotStayBeforeIt) {
+  const auto order = [](const std::string& queued, const std::string& stream = "other", bool is_backlog = false) {
+    StepProfiles profiles({{"Slow", {.concurrency = 1}}}, {});
+    Scheduler scheduler(profiles);
+    for (const char kind : queued) {
+      Job::Description about{.id = {kind}, .cancels = kind == 'c'};
+      if (kind != 'e') about.steps = {kind == 'u' ? "Fast" : "Slow"};
+      if (kind != 'm') about.stream = {"sale", "own"};
+      scheduler.add(job_with(about, kind == 'p'));
+    }
+    scheduler.add(job_with({.id = "X", .steps = {"Refund"}, .cancels = true, .stream = {"sale", stream}}, is_backlog));
+    std::string ids;
+    for (const auto& job : scheduler.remove_if([](Job&) { return true; })) ids += job->about.id;
+    return ids;
+  };
+  for (const std::string expected : {"Xll", "Xlel", "eXle", "eeX", "luX", "uXl", "lcX", "lmX", "Xp"}) {
+    auto queued = expected;
+    std::erase(queued, 'X');
+    EXPECT_EQ(order(queued), expected);
+  }
+  EXPECT_EQ(order("lp", "own"), "lXp");
+  EXPECT_EQ(order("lp", "own", true), "lpX");
+  EXPECT_EQ(order("lp", "other", true), "Xlp");
+}
+
+// The queue has jobs that are usual (u), have decided (d), start no step (e), run alone (i), must lead (l), are items
+// that run alone (m), have an attempt (a), were blocked (b), are pending (p), or cancel and have decided (c).
+TEST(Scheduler, ABatchTakesTheJobsOfAQueueUpToTheFirstThatNeedsTheirCommit) {
+  const auto stages = [](const std::string& queued, const Scheduler::Demand& demand = {9}) {
+    StepProfiles profiles({}, {.trial_runs = 0});
+    Scheduler scheduler(profiles);
+    for (const char kind : queued) {
+      const auto job = job_with({.id = {kind},
+                                 .steps = kind == 'e' ? std::set<std::string>() : std::set<std::string>{"Charge"},
+                                 .isolate = kind == 'i' || kind == 'm',
+                                 .must_lead = kind == 'l',
+                                 .may_wait = kind == 'e',
+                                 .cancels = kind == 'c',
+                                 .is_movable_item = kind == 'm'},
+                                kind == 'p');
+      if (kind == 'd' || kind == 'c') job->result.set_decision({});
+      if (kind == 'a') job->attempt.begin();
+      if (kind == 'b') job->attempt.block("");
+      scheduler.add(job);
+    }
+    std::string taken;  // loading, attempting, committing or deferring
+    for (const auto& job : scheduler.take(demand, {})) taken += "-LA-CD"[static_cast<int>(job->stage())];
+    return taken;
+  };
+  const std::map<std::string, std::string> cases{
+      {"uu", "LL"}, {"ud", "L"},  {"ue", "LL"}, {"eu", "CL"}, {"dde", "CCC"}, {"du", "C"},
+      {"iu", "A"},  {"ui", "L"},  {"ei", "CA"}, {"lu", "LL"}, {"ul", "L"},    {"mmu", "DD"},
+      {"um", "L"},  {"au", "AL"}, {"bb", "AL"}, {"cp", "C"},  {"ep", "CL"},   {"dm", "CD"}};
+  for (const auto& [queued, taken] : cases) EXPECT_EQ(stages(queued), taken) << queued;
+  EXPECT_EQ(stages("uuu", {2}), "LL");
+  EXPECT_EQ(stages("ei", {.max_jobs = 9, .may_launch = false}), "C");
+  EXPECT_EQ(stages("u", {.max_jobs = 9, .only_key = "another"}), "");
+}
+
+TEST(Scheduler, ABatchEndsAtItsLimitsOfBytesAndKeys) {
+  const auto taken = [](const std::string& keys, std::size_t bytes) {
+    Tuning tuning{.trial_runs = 0};
+    tuning.max_batch_bytes = 100;
+    tuning.max_batch_keys = 3;
+    StepProfiles profiles({}, tuning);
+    Scheduler scheduler(profiles);
+    for (const char key : keys) scheduler.add(job_with({.key = {key}, .steps = {"Charge"}, .bytes = bytes}));
+    const auto batch = scheduler.take({9}, {});
+    for (const auto& job : batch) job->enter(Stage::done);
+    scheduler.settle(batch);
+    const auto left = scheduler.load_of(batch.at(0)->source);
+    EXPECT_EQ(left.jobs, keys.size() - batch.size());
+    EXPECT_EQ(left.bytes, left.jobs * bytes);
+    return batch.size();
+  };
+  EXPECT_EQ(taken("aaaaa", 50), 2U);
+  EXPECT_EQ(taken("aaaaa", 49), 3U);
+  EXPECT_EQ(taken("abcde", 50), 2U);
+  EXPECT_EQ(taken("aabcd", 1), 4U);
+}
+
 TEST(StepProfiles, KeepTheLowerOfARateAndTheShareOfATotalRate) {
   StepProfiles profiles({{"Charge", {.rate = 10, .total_rate = 40}}}, {});
   profiles.share_rate("Charge", 1);
