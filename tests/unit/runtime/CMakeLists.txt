@@ -8,7 +8,7 @@ quadrille_tests(runtime_tests IN runtime_test
 quadrille_tests(engine_bench_tests IN runtime_test
   SOURCES backlog_test.cpp crashes_test.cpp external_events_test.cpp inbox_test.cpp read_guard_test.cpp rejected_events_test.cpp
           reruns_test.cpp step_session_test.cpp step_spans_test.cpp submit_test.cpp watchdog_test.cpp
-          call_states_test.cpp dispatch_rounds_test.cpp saga_facts_test.cpp
+          call_states_test.cpp dispatch_rounds_test.cpp join_test.cpp saga_facts_test.cpp waiting_room_test.cpp
   DEPS patterns_contract quadrille::memory quadrille::runtime spdlog::spdlog)
 quadrille_tests(transcript_tests IN runtime_test
   SOURCES stories_test.cpp ../../support/patterns/mix_store.cpp

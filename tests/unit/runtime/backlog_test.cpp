@@ -146,6 +146,9 @@ TEST_F(Backlog, AParkedStepIsDueOnceMoreIfItsSagaHasTimedOutAndItHasNoCall) {
   again.state = Waiting::parked;
   store(again);
   park("later", lapsed);
+  auto untried = pending("later");
+  untried.attempts = 0;
+  store(untried);
   EXPECT_EQ(released(true), "later");
 }
 

@@ -267,7 +267,9 @@ class TimerRaces : public RaceBench {
       other.deadlines().put_off(row);
     });
     run({polled});
-    return payment_.lapses.exchange(0) > 0;
+    const bool has_run = payment_.lapses.exchange(0) > 0;
+    EXPECT_EQ(store_.begin()->deadlines().find(Names{row.id}).size(), has_run ? 0U : 1U);
+    return has_run;
   }
 };
 
