@@ -49,6 +49,7 @@ class Stories : public ::testing::Test {
       diary_.name(saga_id, 's');
       said_ << (key.empty() ? "reads " : "sends ") << request << (key.empty() ? "" : " as ") << diary_.name(key, 'c')
             << "\n";
+      interrupt(during_call_);
     };
   }
   ~Stories() override {
@@ -60,14 +61,20 @@ class Stories : public ::testing::Test {
     expect_transcript(file, [this](std::string action) {
       // What only sets the scene is not shown.
       const bool is_shown = !action.starts_with("- ") && !action.starts_with("begin ");
-      if (action.starts_with("- ")) take_word(action);
+      const bool is_overtaken = action.starts_with("& ");  // the next action comes before any loop runs
+      if (action.starts_with("- ") || is_overtaken) take_word(action);
       const auto verb = take_word(action);
       if (action.starts_with("does")) {
         take_word(action);
         script.runs[verb] = action;
         return std::string();
       }
+      if (verb == "meanwhile" || verb == "then") {
+        (verb == "then" ? after_commit_ : during_call_) = action;
+        return std::string();
+      }
       play(verb, diary_.with_ids(action));
+      if (is_overtaken) return std::string();
       world_->settle();
       for (const auto& instance : world_->instances()) {
         auto& actor = *world_->actors()[instance->actor];
@@ -82,7 +89,15 @@ class Stories : public ::testing::Test {
   }
 
  private:
-  void play(const std::string& verb, std::string rest) {
+  /// Plays an action once, in the middle of another one, at the newest instance of its participant.
+  void interrupt(std::string& waiting_action) {
+    if (waiting_action.empty()) return;
+    auto action = diary_.with_ids(std::exchange(waiting_action, ""));
+    const auto verb = take_word(action);
+    play(verb, action, true);
+  }
+
+  void play(const std::string& verb, std::string rest, bool is_at_newest = false) {
     if (verb == "begin") return begin(rest);
     if (verb == "wait") return world_->clock().set(world_->clock().now() + std::chrono::seconds(std::stoi(rest)));
     const auto name = take_word(rest);
@@ -93,9 +108,16 @@ class Stories : public ::testing::Test {
     }
     const auto participant = name.substr(0, name.find('.'));
     auto& actor = world_->actor(participant);
-    auto& instance = *world_->instances()[actor.instances.front()];
+    auto& instance = *world_->instances()[is_at_newest ? actor.instances.back() : actor.instances.front()];
     const auto& part = actor.role.part;
     if (verb == "tidy") return runtime::SupersededMessages(instance.loops->engine()).release(true, true);
+    if (verb == "scale") {
+      world_->step(world_->add_version(actor.role), StoryWorld::Loop::leases);
+      return;
+    }
+    if (verb == "behind" || verb == "caught_up")
+      return instance.loops->engine().environment().backlog.returned_at.store(
+          verb == "behind" ? world_->clock().now() + 2s : TimePoint::min());
     if (verb == "conflicts") return conflicts(part);
     if (verb == "foreign") return give_notice_to(rest, part, instance);
     if (verb == "ask") return ask(part, instance, rest);
@@ -103,9 +125,9 @@ class Stories : public ::testing::Test {
     const auto key = take_word(rest);
     const auto command = part.parse(step.declared->input, "");
     ASSERT_TRUE(pb::TextFormat::ParseFromString(rest, command.get()));
-    if (verb == "notice" || verb == "hint") {
-      const runtime::Notice notice{&step,         command->SerializeAsString(), part.key_of(*command), key, 60s,
-                                   verb == "hint"};
+    if (verb == "notice" || verb == "hint" || verb == "store") {
+      const runtime::Notice notice{
+          &step, command->SerializeAsString(), part.key_of(*command), key, 60s, verb == "hint", verb != "store"};
       ASSERT_TRUE(instance.loops->notices().accept(std::span(&notice, 1)));
       return;
     }
@@ -152,6 +174,7 @@ class Stories : public ::testing::Test {
     world_ = std::make_unique<StoryWorld>(no_tables_);
     for (auto& role : roles) world_->add(role);
     for (const auto& instance : world_->instances()) world_->step(*instance, StoryWorld::Loop::leases);
+    for (const auto& actor : world_->actors()) actor->on_commit = [this] { interrupt(after_commit_); };
   }
 
   /// The first stored notice becomes one that another version has stored for this step.
@@ -222,6 +245,8 @@ class Stories : public ::testing::Test {
   };
   const SeededRandom random_{1};
   std::ostringstream said_;
+  std::string during_call_;
+  std::string after_commit_;
   std::map<std::string, Cast> casts_;
   memory::MemoryStore unused_{system_clock()};
   scripted::SqlStore no_tables_{unused_};  ///< it only takes savepoints
@@ -234,6 +259,7 @@ TEST_F(Stories, OfCalls) { tell("calls.txt"); }
 TEST_F(Stories, OfCommands) { tell("commands.txt"); }
 TEST_F(Stories, OfResourcesTimersAndOperators) { tell("steps.txt"); }
 TEST_F(Stories, OfWaitsAndNotices) { tell("waits.txt"); }
+TEST_F(Stories, OfRaces) { tell("races.txt"); }
 TEST_F(Stories, OfWhoWaitsForACall) { tell("conflicts.txt"); }
 
 }  // namespace

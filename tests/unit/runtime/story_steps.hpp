@@ -2,11 +2,13 @@
 
 #include "kiosk/kiosk.steps.hpp"
 #include "licence.steps.hpp"
+#include "open_approval.steps.hpp"
 #include "pending.steps.hpp"
 #include "pending_orchestrated.steps.hpp"
 #include "pending_pivot.steps.hpp"
 #include "seat.steps.hpp"
 #include "signing.steps.hpp"
+#include "support/patterns/basket/steps.hpp"
 #include "support/patterns/claim/steps.hpp"
 #include "support/patterns/retail/steps.hpp"
 #include "unit/runtime/diary.hpp"
@@ -153,6 +155,10 @@ struct Office : signing::steps::Office {
   ACTS(plan, PlanResult, signing::PlanOutcome, signing::PlanCause)
   ACTS(remind, signing::Reminded, signing::Reminded, v1::Timer)
 };
+struct Approver : open_approval::steps::Manager {
+  ACTS(ask, AskResult, open_approval::AskOutcome, open_approval::RequestApproval)
+  DecideResult decide(const open_approval::Decision&, Step&) override { return open_approval::Approved{}; }
+};
 
 #undef ACTS
 #undef DOES
@@ -167,6 +173,8 @@ inline std::vector<std::shared_ptr<Participant>> participants_of(const std::stri
   if (saga == "ticket") return cast<Desk, pending_pivot::steps::Gate>();
   if (saga == "trip") return cast<pending_orchestrated::steps::Trip, Deposits, Bank>();
   if (saga == "claim") return cast<claim::Claim, claim::Cashier, claim::Manager>();
+  if (saga == "approval") return cast<open_approval::steps::Claim, Approver>();
+  if (saga == "basket") return cast<basket::Baskets, basket::Stock>();
   if (saga == "licence") return cast<Sales>();
   if (saga == "seat") return cast<Box>();
   if (saga == "signing") return cast<Office>();
