@@ -71,8 +71,12 @@ TEST_F(Deliveries, ThatWaitAreStoredInTheOrderOfTheirStreams) {
   run({delivery(opened("done"))});
   auto repeated = opened("done");
   repeated.id = "another id";
-  const auto tally = defer({delivery(opened("done")), delivery(repeated), delivery(opened("a")),
-                            delivery(opened("a", 2)), delivery(opened("b", 2)), delivery(opened("b", 3))});
+  const auto duplicate = delivery(opened("done"));
+  const auto next = delivery(opened("a"));
+  const auto tally = defer({duplicate, delivery(repeated), next, delivery(opened("a", 2)), delivery(opened("b", 2)),
+                            delivery(opened("b", 3))});
+  EXPECT_FALSE(duplicate->became_pending());
+  EXPECT_TRUE(next->became_pending()) << "the dispatcher wakes the poller for it";
   EXPECT_EQ(tally.duplicates, 1U);
   EXPECT_EQ(tally.stale, 1U);
   EXPECT_EQ(waiting(), (Texts{"a@1 behind", "a@2 behind", "b@2 gap", "b@3 behind"}));

@@ -4,13 +4,16 @@
 #include "core/scope.hpp"
 #include "core/sha256.hpp"
 #include "memory/memory_store.hpp"
+#include "runtime/steps/event_handler.hpp"
 #include "support/patterns/basket/steps.hpp"
+#include "telemetry/log.hpp"
 
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -76,6 +79,19 @@ TEST_F(Gathers, GiveTheResultsInTheOrderOfTheirItemsAndOnlyOnce) {
   EXPECT_EQ(arrive("missed { sku: '1' }", item(1, 11)), "placed +2 +3 +4 +5 +6 +7 +8 +9 +10 +11 -1");
   EXPECT_EQ(arrive("missed { sku: '1' }", item(1, 11)), "waits");
   EXPECT_EQ(placed(item(0, 0, "empty")), "placed");
+}
+
+TEST_F(Gathers, KeepTheirEventsInTheQueueOfTheirStream) {
+  basket::Reserved content;
+  content.set_id("a");
+  Event event{.type = "basket.Reserved"};
+  event.stream = {"stock", "pen"};
+  event.traceparent = item(1).into("00-0123456789abcdef0123456789abcdef-0123456789abcdef-01");
+  event.payload = content.SerializeAsString();
+  const telemetry::Log log("baskets", telemetry::Level::off, telemetry::Format::text);
+  const auto targets = EventHandler(part_, log).targets(event);
+  EXPECT_EQ(targets.keys, std::set<std::string>{"a"});
+  EXPECT_EQ(targets.item.number, 0U);
 }
 
 TEST_F(Gathers, KeepSagasAndFanOutsApart) {

@@ -402,6 +402,57 @@ TEST(KeyGuard, RestartDelayOutlastsProcessesAndNothingOvertakesIt) {
   EXPECT_TRUE(admit(1, 1s).first);
 }
 
+// The job "0" of the instance "me" has begun an attempt (a), decided (d), failed with an open call (f), timed out (t),
+// been refused (r) or been cancelled (c).
+TEST(KeyGuard, AdmitsAJobAndEndsTheRowOnItsKeyByWhoseThatIs) {
+  struct Locks final : KeyLocks {
+    Attempt attempt;
+    std::string done;
+    State lock(std::span<const std::string>) override { return {.attempts = {{"a", attempt}}}; }
+    void begin(std::span<const Attempt> rows) override {
+      for (const auto& row : rows) done += row.starts == 0 ? ", reserves " + row.key : ", counts";
+    }
+    void end(std::span<const Attempt>) override { done += ", ends"; }
+  };
+  const auto outcome = [](const KeyLocks::Attempt& found, const std::string& state) {
+    const auto has = [&](char letter) { return state.find(letter) != std::string::npos; };
+    const auto job = job_of(0, "a", "Charge");
+    if (has('a')) job->attempt.begin();
+    if (has('d')) job->result.set_decision({});
+    if (has('f')) job->result.set_failure({});
+    if (has('f')) job->calls.records.push_back({.status = {CallStatus::State::unknown}});
+    if (has('t')) job->attempt.note_timeout();
+    if (has('r')) job->result.note_admission(false);
+    if (has('c')) job->result.cancel();
+    Locks locks;
+    locks.attempt = found;
+    Orphans orphans;
+    const testing::VirtualClock clock;
+    KeyGuard guard(locks, orphans, std::span(&job, 1), "me", 5);
+    const bool is_admitted = guard.admit(*job, clock);
+    if (is_admitted) guard.end_attempt(*job, clock.now());
+    guard.write();
+    return (is_admitted ? "goes" : "waits") + job->attempt.blocked_by() +
+           (has('a') && !job->attempt.exists() ? ", has lost" : "") +
+           (job->attempt.was_interrupted() ? ", resumes" : "") + locks.done;
+  };
+  const KeyLocks::Attempt own{.key = "a", .job = "0", .owner = "me", .starts = 1, .running = true};
+  EXPECT_EQ(outcome(own, "ad"), "goes, ends");
+  EXPECT_EQ(outcome(own, "af"), "goes, ends, reserves a");
+  EXPECT_EQ(outcome(own, "afr"), "goes, ends");
+  EXPECT_EQ(outcome(own, "adt"), "goes, ends, counts");
+  EXPECT_EQ(outcome({"a", "7", "me", 1}, "d"), "goes");
+  EXPECT_EQ(outcome({"a", "0", "me", 0}, "ad"), "goes, has lost, ends");
+  EXPECT_EQ(outcome({"a", "0", "me", 0}, "r"), "goes");
+  EXPECT_EQ(outcome({"a", "7", "other", 0}, "d"), "goes");
+  const KeyLocks::Attempt running{.key = "a", .job = "7", .owner = "other", .starts = 1, .running = true};
+  EXPECT_EQ(outcome(running, "ad"), "waits7, has lost");
+  EXPECT_EQ(outcome(running, "c"), "goes");
+  EXPECT_EQ(outcome({"a", "7", "dead", 1}, ""), "waits7");
+  EXPECT_EQ(outcome({"a", "0", "dead", 1}, ""), "waits, resumes");
+  EXPECT_EQ(outcome({"a", "0", "dead", 1}, "d"), "goes, ends");
+}
+
 TEST(StepLimitText, RefusesWhatItCannotRead) {
   StepLimits limits;
   for (const auto* text :
