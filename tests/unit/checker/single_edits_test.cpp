@@ -9,6 +9,7 @@
 #include "unit/checker/corpus.hpp"
 #include "unit/checker/digests.hpp"
 
+#include <deque>
 #include <functional>
 #include <random>
 
@@ -279,6 +280,95 @@ std::vector<Edit> all_edits() {
   return edits;
 }
 
+bool add_timer(const Site& at, v1::StepKind kind) {
+  const contract::Timeout timeout{at.step.name, std::chrono::minutes(10)};
+  const auto rival = at.sibling.name;
+  auto& timer = add_branch(at, kind, {at.event.name});
+  timer.start = Start::timer;
+  timer.timeout = timeout;
+  return clear(timer.triggers) && clear(timer.trigger_fields) && add(timer.settles, rival);
+}
+
+/// A command outside all sagas triggers the step too, or arms it if it is a timer.
+bool add_outside_cause(const Site& at) {
+  if (at.step.start == Start::command) return false;
+  const auto place = static_cast<std::size_t>(&at.step - at.owner.steps.data());
+  auto& command = add_branch(at, v1::RETRIABLE, {at.event.name});
+  command.start = Start::command;
+  command.triggers = command.trigger_fields = {};
+  auto& step = at.owner.steps[place];
+  if (step.timeout) return change(step.timeout->armed_by, command.name);
+  if (step.start == Start::event) step.start = Start::any_of;
+  step.trigger_fields.emplace_back("extra");
+  return add(step.triggers, command.emits().front());
+}
+
+/// Changes the orchestrator's declaration of one step. The place of the site's step chooses that one.
+Edit conducted(const std::string& name, const std::function<bool(contract::OrchestratedStep&)>& apply) {
+  return {"conducted " + name, [apply](const Site& at) {
+            if (!at.owner.orchestration) return false;
+            auto& steps = at.owner.orchestration->steps;
+            return apply(steps[static_cast<std::size_t>(&at.step - at.owner.steps.data()) % steps.size()]);
+          }};
+}
+
+/// Edits that mostly matter together with others.
+std::vector<Edit> further_edits() {
+  using namespace std::chrono_literals;
+  using At = const Site&;
+  return {
+      {"stops", [](At at) { return !at.sibling.continues.empty() && add(at.step.stops, at.sibling.name); }},
+      {"stops nothing", [](At at) { return clear(at.step.stops); }},
+      {"new timer", [](At at) { return add_timer(at, v1::RETRIABLE); }},
+      {"new reminder", [](At at) { return add_timer(at, v1::OBSERVER); }},
+      {"outside cause", add_outside_cause},
+      {"new compensation",
+       [](At at) {
+         at.step.kind = v1::COMPENSATABLE;
+         at.step.compensated_by = "OnNoted" + std::to_string(at.owner.steps.size());
+         return flip(add_branch(at, v1::COMPENSATION, {at.event.name}).null_safe);
+       }},
+      {"shares a compensation",
+       [](At at) {
+         at.step.kind = at.step.kind == v1::COMPENSATION ? v1::COMPENSATION : v1::COMPENSATABLE;
+         return at.step.kind == v1::COMPENSATABLE && !at.sibling.compensated_by.empty() &&
+                change(at.step.compensated_by, at.sibling.compensated_by);
+       }},
+      {"compensation settles",
+       [](At at) {
+         return at.step.kind == v1::COMPENSATION && &at.step != &at.sibling && add(at.step.settles, at.sibling.name);
+       }},
+      {"compensation's key",
+       [](At at) {
+         return at.step.kind == v1::COMPENSATION && std::ranges::count(at.step.triggers, at.event.name) > 0 &&
+                !at.event.fields.empty() && change(at.step.key, at.event.fields.back().name);
+       }},
+      {"inferred key", [](At at) { return !at.step.key.empty() && flip(at.step.key_is_inferred); }},
+      {"bounded",
+       [](At at) {
+         return !std::exchange(at.step.bound, contract::Bound{"new", 3, "", {}});
+       }},
+      {"gathers", [](At at) { return at.step.start == Start::all_of && change(at.step.gathers, at.step.triggers); }},
+      {"sets a value", [](At at) { return change(at.step.write, v1::ABSOLUTE); }},
+      {"needs", [](At at) { return !at.event.fields.empty() && add(at.step.needs, at.event.fields.back().name); }},
+      {"releases", [](At at) { return add(at.sibling.holds, "seat") && add(at.step.releases, "seat"); }},
+      {"slow", [](At at) { return change(at.step.objective, 2h); }},
+      {"idempotency key", [](At at) { return clear(at.step.idempotency_key); }},
+      {"personal",
+       [](At at) { return !at.event.fields.empty() && add(at.event.personal_fields, at.event.fields[0].name); }},
+      conducted("pivot", [](auto& step) { return step.kind != v1::COMPENSATION && change(step.kind, v1::PIVOT); }),
+      conducted("query", [](auto& step) { return step.kind != v1::COMPENSATION && change(step.kind, v1::QUERY); }),
+      conducted("timeout", [](auto& step) { return change(step.timeout, step.timeout == 1min ? 60min : 1min); }),
+      conducted("for good", [](auto& step) { return clear(step.compensated_by); }),
+      conducted("without a refusal",
+                [](auto& step) { return !step.no.empty() && add(step.ok, step.no.front()) && clear(step.no); }),
+      {"conducted together", [](At at) {
+         if (!at.owner.orchestration) return false;
+         for (auto& step : at.owner.orchestration->steps) step.group = step.kind == v1::COMPENSATION ? "" : "all";
+         return true;
+       }}};
+}
+
 /// Applies the edit at a random site that it fits, and names that site. Empty if it has found none.
 std::string apply_somewhere(const Edit& edit, contract::Model& model, std::mt19937& random) {
   const auto any = [&](auto& list) -> auto& {
@@ -360,6 +450,142 @@ void expect_digests(const std::string& file, const std::vector<corpus::Design>& 
     for (const auto& code : own) summary += " " + code;
     for (const auto& code : added) summary += own.contains(code) ? "" : " +" + code;
     golden.add(design.name, text, summary);
+  }
+  golden.expect_unchanged();
+}
+
+/// A design after some edits. Each number of `path`, such as 12.408, is the seed of one edit and its site.
+struct Variant {
+  const corpus::Design* design = nullptr;
+  contract::Model model;
+  std::string path = {};
+  std::vector<std::string> edits = {};
+
+  /// False if the edit fits no site, or has been made already.
+  bool apply(unsigned seed) {
+    static const auto all = [] {
+      auto list = all_edits();
+      for (const auto& edit : further_edits()) list.push_back(edit);
+      return list;
+    }();
+    std::mt19937 random(seed);
+    const auto& edit = all[seed % all.size()];
+    if (std::ranges::count(edits, edit.name) > 0) return false;
+    edits.push_back(edit.name);
+    path += (path.empty() ? "" : ".") + std::to_string(seed);
+    return !apply_somewhere(edit, model, random).empty();
+  }
+
+  [[nodiscard]] std::vector<checker::Finding> findings() const {
+    const checker::Graph graph(model);
+    return checker::check(graph, checker::sagas(graph));
+  }
+};
+
+/// Finds, for each wording of a finding, the edits that cause or remove it and do little else. Those are the cases
+/// at the limits of a rule, which random edits seldom meet.
+class DecisiveEdits {
+ public:
+  explicit DecisiveEdits(const std::map<std::string, const corpus::Design*>& designs) {
+    std::multimap<std::size_t, const corpus::Design*> by_size;
+    for (const auto& [name, design] : designs) {
+      by_size.emplace(design->model.events.size(), design);
+      for (const auto& saga : checker::sagas(checker::Graph(design->model))) names_.insert(saga.name);
+      for (const auto& participant : design->model.participants) names_.insert(participant.name);
+      for (const auto& [full_name, event] : design->model.events)
+        for (const auto& field : event.fields) names_.insert({field.name, event.aggregate});
+    }
+    for (const auto& [size, design] : by_size) waiting_.push_back({design, design->model});
+  }
+
+  /// A line for each design, with the paths of its variants.
+  std::string search(unsigned tries) {
+    for (std::mt19937 random(tries); !waiting_.empty(); waiting_.pop_front()) {
+      const auto before = wordings(waiting_.front());
+      if (waiting_.front().edits.empty())
+        for (const std::size_t length : {4U, 8U, 12U}) choose_long_path(waiting_.front(), length, random);
+      for (unsigned i = 0; i < tries; ++i)
+        if (auto variant = waiting_.front(); variant.apply(random() % 10'000)) consider(variant, before);
+    }
+    std::string text;
+    for (const auto& [name, paths] : chosen_) text.append(name).append(paths).append("\n");
+    return text;
+  }
+
+ private:
+  [[nodiscard]] std::set<std::string> wordings(const Variant& variant) const {
+    std::set<std::string> all;
+    for (const auto& finding : variant.findings()) {
+      auto wording = row(name_of(finding.severity), finding.code);
+      std::istringstream words(finding.message + " " + finding.hint);
+      std::set<std::string> seen;
+      for (std::string word; words >> word;)
+        if (word.find_first_not_of("abcdefghijklmnopqrstuvwxyz") == std::string::npos && !names_.contains(word))
+          seen.insert(word);
+      all.insert(wording += row(seen));
+    }
+    return all;
+  }
+
+  /// Edits that add no error, which would silence many rules.
+  void choose_long_path(Variant variant, std::size_t length, std::mt19937& random) {
+    const auto errors = [](const Variant& one) {
+      return std::ranges::count(one.findings(), checker::Severity::error, &checker::Finding::severity);
+    };
+    for (int i = 0; i < 200 && variant.edits.size() < length; ++i)
+      if (auto next = variant; next.apply(random() % 10'000) && errors(next) <= errors(variant)) variant = next;
+    if (!variant.edits.empty()) chosen_[variant.design->name] += " " + variant.path;
+  }
+
+  void consider(const Variant& variant, const std::set<std::string>& before) {
+    const auto after = wordings(variant);
+    std::vector<std::string> changed;
+    std::ranges::set_symmetric_difference(before, after, std::back_inserter(changed));
+    bool is_new = false;
+    bool leads_on = false;
+    for (const auto& wording : changed) {
+      const bool appears = after.contains(wording);
+      leads_on |=
+          appears && changed.size() <= 3 && ++counts_[wording + variant.design->name] == 1 && ++counts_[wording] <= 2;
+      is_new |= changed.size() == 1 && ++counts_[row(wording, appears, variant.edits.back())] == 1;
+    }
+    if (is_new || leads_on) chosen_[variant.design->name] += " " + variant.path;
+    if (leads_on && variant.edits.size() < 4) waiting_.push_back(variant);
+  }
+
+  std::set<std::string> names_;
+  std::deque<Variant> waiting_;
+  std::map<std::string, int> counts_;
+  std::map<std::string, std::string> chosen_;
+};
+
+// After a change of the edits or the corpus, QUADRILLE_SEARCH_EDITS=400 chooses the variants again.
+TEST(SingleEdits, ThatDecideAFindingKeepDecidingIt) {
+  std::map<std::string, const corpus::Design*> designs;
+  for (const auto* list : {&corpus::programs(), &corpus::faulty_examples()})
+    for (const auto& design : *list)
+      if (design.model.events.size() <= 60) designs[design.name] = &design;
+  const auto file = root() / "tests/unit/checker" / "decisive-edits.txt";
+  if (const char* tries = std::getenv("QUADRILLE_SEARCH_EDITS"))
+    std::ofstream(file) << DecisiveEdits(designs).search(static_cast<unsigned>(std::stoul(tries)));
+  digests::Digests golden("decided-by-edits.txt");
+  std::ifstream lines(file);
+  for (std::string name, line; lines >> name && std::getline(lines, line);) {
+    const auto& design = *designs.at(name);
+    std::string text;
+    std::istringstream paths(line);
+    for (std::string path; paths >> path;) {
+      Variant variant{&design, design.model};
+      std::istringstream seeds(path);
+      for (unsigned seed = 0; seeds >> seed; seeds.ignore()) variant.apply(seed);
+      text += "--" + row(path, variant.edits) + rows(variant.findings());
+      if (!variant.edits.back().starts_with("conducted")) continue;
+      text += compared(design.model, variant.model, design.contracts.pool());
+      const checker::Graph graph(variant.model);
+      for (const auto& saga : checker::sagas(graph))
+        text += graph::as_dot(graph::Views(graph, {}).saga(saga, graph::Steps::written));
+    }
+    golden.add(name, text);
   }
   golden.expect_unchanged();
 }
