@@ -70,6 +70,23 @@ std::string with_parts(std::string text, bool referenced) {
   return replaced(text, {{", ", ",\n "}}) + (referenced ? ", x-parts: {" + parts + "}}" : "}");
 }
 
+/// Replaces a part or a plain value with something that does not belong there.
+std::string damaged(std::string text, RandomText& random) {
+  auto from = text.find(": ", random.below(text.size()));
+  if (from == std::string::npos) return text;
+  from += 2;
+  auto to = from;
+  for (int depth = 0; to < text.size() && (depth > 0 || std::string_view(",)]}").find(text[to]) == std::string::npos);
+       ++to) {
+    if (text[to] == '\'') to = text.find('\'', to + 1);
+    if (std::string_view("([{").find(text.at(to)) != std::string::npos) ++depth;
+    if (std::string_view(")]}").find(text[to]) != std::string::npos) --depth;
+  }
+  return text.replace(from, to - from,
+                      random("<word|null|''|[]|[word]|{}|{key: word}|{$ref: null}|{$ref: '<#/lost|lost.yaml|file:///a|"
+                             "a.yaml#/info|b.yaml|#/channels/<c|d>|#/operations/p/channel|#/components/messages>'}>"));
+}
+
 class RandomDocuments : public InputFiles {
  protected:
   [[nodiscard]] std::string read(const std::string& folder, std::optional<bool> publish_sends = {}) const {
@@ -147,6 +164,56 @@ TEST_F(RandomDocuments, GiveTheSameDesignWithTheirPartsBehindReferences) {
     golden.add(std::to_string(seed), design, " " + std::to_string(occurrences(design, " step ")) + " steps");
   }
   golden.expect_unchanged();
+}
+
+TEST_F(RandomDocuments, WithWrongValuesLoseOnlyThoseParts) {
+  auto rules = grammar;
+  rules.insert({{"protocol", "amqp"}, {"dot", "."}, {"binding", "%amqp;"}, {"routing", "amqp: {cc: [orders.eu]}"}});
+  digests::Digests golden("damaged-documents.txt");
+  for (unsigned seed = 0; seed < 80; ++seed) {
+    RandomText random(seed, rules);
+    for (const std::string name : {"a", "b"}) {
+      random.define("title", name);
+      auto document = random("%document;");
+      for (int i = 0; i < 4; ++i) document = damaged(document, random);
+      write("damaged/" + name + ".yaml", with_parts(document, seed % 4 == 0));
+    }
+    const auto text = read("damaged");
+    EXPECT_THAT(text, Not(HasSubstr("invalid YAML"))) << "seed " << seed;
+    golden.add(std::to_string(seed), text, " " + std::to_string(occurrences(text, " step ")) + " steps");
+  }
+  golden.expect_unchanged();
+}
+
+TEST_F(RandomDocuments, FindingsNameFiveServicesAndCountTheOthers) {
+  std::string lists;
+  for (const std::string name : {"a", "b", "c", "d", "e", "f", "g"}) {
+    write("many/" + name + ".yaml",
+          "{asyncapi: 2.6.0, info: {title: " + name + "}, channels: {loans: {subscribe: {message: {name: Asked}}}}}");
+    const auto input = read_input({at("many")}, false);
+    for (const auto& finding : input.design ? check_design(*input.design) : std::vector<checker::Finding>())
+      if (finding.code == "QDR102") lists += finding.message.substr(0, finding.message.find(" send")) + ";";
+  }
+  EXPECT_EQ(lists,
+            "a;a and b;a, b and c;a, b, c and d;a, b, c, d and e;a, b, c, d, e and 1 more;a, b, c, d, e and 2 more;");
+}
+
+TEST_F(RandomDocuments, OnlyALoopWithoutAGuessedStepIsAnError) {
+  std::string found;
+  for (const std::string guess : {"", ", x-quadrille-guess: it seems so"}) {
+    write("loop/a.yaml",
+          "{asyncapi: 2.6.0, info: {title: a}, channels: {loans: {publish: {message: {name: Asked}}, subscribe: "
+          "{message: {name: Asked}}}}, x-quadrille-steps: [{name: s, receives: [Asked], sends: [Asked]" +
+              guess + "}]}");
+    const auto input = read_input({at("loop")}, false);
+    for (const auto& finding : input.design ? check_design(*input.design) : std::vector<checker::Finding>())
+      found += row(name_of(finding.severity), finding.message, "|", finding.hint);
+  }
+  EXPECT_EQ(found,
+            " error messages can circle forever through 1 operation | break the cycle, or waive this finding with "
+            "--policy if the code limits the rounds\n warning a possible loop: no recorded cause shows that messages "
+            "can circle forever through 1 operation | set the header causation-id, or correct the steps with "
+            "x-quadrille-guess in the saved documents\n");
 }
 
 TEST_F(RandomDocuments, OfACatalogKeepTheirDesign) {

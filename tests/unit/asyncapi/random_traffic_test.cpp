@@ -50,6 +50,23 @@ TEST(RandomTraffic, KeepsTheAttributesOfEachMessage) {
   golden.expect_unchanged();
 }
 
+TEST(RandomTraffic, TakesFewAndShortIdentifiersFromAMessage) {
+  const auto identifiers_in = [](const nlohmann::json& payload) {
+    const Message message{"orders", {}, payload.dump()};
+    return MessageFields(message).identifiers().size();
+  };
+  auto many = nlohmann::json::object();
+  for (int i = 0; i < 50; ++i) many["item" + std::to_string(i) + "_id"] = i;
+  EXPECT_EQ(identifiers_in(many), 37U) << "three of the 40 places are for the correlation, the trace and the subject";
+  for (const std::size_t excess : {0U, 1U}) {
+    EXPECT_EQ(identifiers_in({{std::string(97 + excess, 'a') + "_id", 1}}), 1 - excess);
+    EXPECT_EQ(identifiers_in({{"order_id", std::string(200 + excess, 'a')}}), 1 - excess);
+  }
+  for (const auto* token : {"0", "9", "a-1", "a_b_19", "abcde109"}) EXPECT_TRUE(is_identifier(token)) << token;
+  for (const auto* token : {"", "-", "a-", "/", ":", "v1", "1-a", "abcd109", "abcdef10", "a-b-c-de"})
+    EXPECT_FALSE(is_identifier(token)) << token;
+}
+
 /// A chain of three services, whose messages and consumers reveal more or less about it.
 Facts random_facts(RandomText& random) {
   Facts facts;
