@@ -3,6 +3,7 @@
 #include "checker/report.hpp"
 #include "graph/declared_flow.hpp"
 #include "graph/export/export.hpp"
+#include "graph/groups.hpp"
 #include "graph/layered_graph.hpp"
 #include "graph/report/report_model.hpp"
 #include "graph/report/report_pictures.hpp"
@@ -265,6 +266,84 @@ TEST(AllViews, ShowEachKindOfNodeAndLine) {
   golden.expect_unchanged();
 }
 
+TEST(AllViews, OfRandomDrawingsStayTheSame) {
+  digests::Digests golden("random-drawings.txt");
+  for (unsigned seed = 0; seed < 24; ++seed) {
+    std::mt19937 random(seed);
+    const auto id = [](auto number) { return "p" + std::to_string(number % 3) + ".N" + std::to_string(number); };
+    Drawing drawing;
+    // Most nodes hang on one of the first ones, so that some layers are crowded.
+    for (unsigned i = 0; i < 4 + (seed * 3 / 2); ++i) {
+      drawing.nodes.push_back({id(i), id(i), "", seed % 2 == 0 ? Kind::participant : Kind::observer});
+      std::set<unsigned> others;
+      for (auto count = i == 0 ? 0 : (random() % 6 + 2) / 3; count > 0; --count) {
+        const auto choices = random() % 4 == 0 ? i + 1 : std::min(i, 1 + (seed % 3));
+        others.insert(static_cast<unsigned>(random() % choices));
+      }
+      for (const auto other : others) {
+        Edge edge{id(other), id(i), {"E" + std::to_string(random() % 4)}};
+        if (random() % 6 == 0) edge.line = Line::failure;
+        if (random() % 6 < (seed % 4 == 2 ? 5 : 1)) std::swap(edge.from, edge.to);
+        drawing.edges.push_back(edge);
+      }
+    }
+    golden.add(std::to_string(seed), pictured(drawing));
+  }
+  golden.expect_unchanged();
+}
+
+TEST(AllViews, GroupServicesByWhatMostOfThemShare) {
+  digests::Digests golden("groupings.txt");
+  // Services, how many of them have an owner, and the owners.
+  for (const auto& [services, owned, owners] : std::vector<std::tuple<unsigned, unsigned, unsigned>>{{10, 4, 2},
+                                                                                                     {10, 5, 2},
+                                                                                                     {10, 6, 2},
+                                                                                                     {10, 10, 1},
+                                                                                                     {10, 10, 8},
+                                                                                                     {60, 60, 30},
+                                                                                                     {62, 62, 31},
+                                                                                                     {81, 81, 2},
+                                                                                                     {504, 504, 12},
+                                                                                                     {961, 0, 1}}) {
+    contract::Model model;
+    for (unsigned i = 0; i < services; ++i)
+      model.participants.push_back({"s" + std::to_string(i), i < owned ? "team" + std::to_string(i % owners) : ""});
+    const auto grouping = group_services(model, {}, "");
+    std::string text;
+    for (const auto& group : grouping.shown) text += row(group.name, group.services);
+    golden.add(std::to_string(owned) + " of " + std::to_string(services) + " owned by " + std::to_string(owners), text,
+               " " + std::to_string(grouping.shown.size()) + " by " + grouping.by);
+  }
+  golden.expect_unchanged();
+}
+
+TEST(AllViews, ReportOfALargeSystemHasItsGroupsAndListsTheEdgesOfAHugeSaga) {
+  checker::ModelBuilder builder("long");
+  for (std::size_t i = 0; i <= most_nodes; ++i)
+    builder.step("S" + std::to_string(i), {"E" + std::to_string(i)}, {"E" + std::to_string(i + 1)});
+  auto& role = builder.model.events.at("E0").roles.emplace_back();
+  role.set_saga("huge");
+  role.set_role(v1::SagaRole::START);
+  for (int i = 10; i < 31; ++i)
+    builder.model.participants.push_back({"s" + std::to_string(i), i < 20 ? "blue" : "red"});
+  const checker::Graph graph(builder.model);
+  const report::Report input{graph, {{checker::sagas(graph).at(0), {}}}, {}};
+  nlohmann::json model;  // without services and events, whose pictures would take long
+  report::add_pictures(input, model);
+
+  const Views views(graph, {});
+  auto edges = nlohmann::json::array();
+  for (const auto& edge : views.saga(input.sagas[0].view, Steps::written).edges)
+    edges.push_back({{"from", edge.from}, {"to", edge.to}, {"labels", edge.labels}});
+  EXPECT_GE(edges.size(), most_nodes);
+  EXPECT_EQ(model["sagas"][0]["edges"], edges);
+  EXPECT_FALSE(model["sagas"][0].contains("picture"));
+  std::string groups;
+  for (const auto& group : model["system"]["groups"])
+    groups += row(group.at("name").dump(), group.at("services").size(), group.at("picture").is_number());
+  EXPECT_EQ(groups, " \"blue\" 10 1\n \"no owner\" 1 1\n \"red\" 11 1\n");
+}
+
 TEST(AllViews, OfRandomSystemsStayTheSame) {
   digests::Digests golden("system-views.txt");
   for (const auto& [services, inputs] : {std::pair{1U, 5U},
@@ -274,6 +353,7 @@ TEST(AllViews, OfRandomSystemsStayTheSame) {
                                          {6U, 2U},
                                          {9U, 2U},
                                          {14U, 2U},
+                                         {16U, 9U},
                                          {20U, 1U},
                                          {21U, 2U},
                                          {25U, 1U},
