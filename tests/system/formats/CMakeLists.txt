@@ -6,7 +6,7 @@ quadrille_tests(reader_tests IN system_test
 # The tool on a NATS server of other software. These are cheap, so the quick run has them.
 quadrille_tests(observed_tests IN ports_test
   SOURCES message_list_test.cpp observed_system_test.cpp unread_input_test.cpp
-  DEPS quadrille::embedded quadrille::jetstream nlohmann_json::nlohmann_json)
+  DEPS quadrille::embedded quadrille::jetstream quadrille::observe nlohmann_json::nlohmann_json)
 add_dependencies(ports_test quadrille)
 quadrille_tests(observed_slowly_tests IN system_test
   SOURCES observed_slowly_test.cpp

@@ -1,5 +1,7 @@
 #include "system/formats/observed_system.hpp"
 
+#include "checker/asyncapi/observe/server.hpp"
+
 namespace quadrille {
 namespace {
 
@@ -209,6 +211,40 @@ TEST_F(ObservedSystem, ConsumerOfAMirrorGetsTheMessagesOfItsOrigin) {
   stream("COPY", {{"mirror", {{"name", "SALES"}, {"opt_start_seq", 1000}}}});
   consumer("COPY", "reports");
   EXPECT_EQ(edges_of({url()}), Edges{"till>reports Sold"});
+}
+
+TEST_F(ObservedSystem, StreamsShareTheSampleAndSayWhatItCovers) {
+  start();
+  const auto add = [&](const std::string& name, json config) {
+    config["storage"] = "memory";
+    stream(name, config);
+  };
+  add("BUSY", {{"subjects", json::array({"busy.>"})}});
+  add("CUT", {{"subjects", json::array({"cut.>"})}, {"max_msgs", 2}});
+  add("FEW", {{"subjects", json::array({"few.>"})}, {"retention", "workqueue"}});
+  add("KV_bucket", {{"subjects", json::array({"$KV.bucket.>"})}});
+  add("KV_stream", {{"subjects", json::array({"kv.>"})}});
+  add("MIX", {{"sources", json::array({{{"name", "KV_stream"}}, {{"name", "CUT"}, {"filter_subject", "cut.b"}}})}});
+  for (int i = 0; i < 15; ++i) add("X" + std::to_string(i), json::object());
+  for (int i = 0; i < 103; ++i) event(i == 0 ? "busy.rare" : "busy.often", "s", "T", std::to_string(i));
+  for (const auto* subject : {"cut.a", "cut.a", "cut.a", "few.a"}) event(subject, "s", "T", "1");
+
+  const auto facts = observe::read_server(*api_);
+  EXPECT_EQ(facts.buckets, std::vector<std::string>{"KV_bucket"});
+  ASSERT_EQ(facts.streams.size(), 20U);
+  const auto& busy = facts.streams[0];
+  ASSERT_EQ(busy.samples.size(), 100U);
+  EXPECT_EQ(busy.samples[0].id + " " + busy.samples[1].id + " " + busy.samples.back().id, "102 0 4");
+  EXPECT_EQ(busy.stored_since, TimePoint());
+  EXPECT_EQ(busy.sampled_since, busy.samples.back().stored_at);
+  const auto& cut = facts.streams[1];
+  ASSERT_EQ(cut.samples.size(), 2U);
+  EXPECT_EQ(cut.stored_since, cut.samples.back().stored_at);
+  EXPECT_EQ(cut.sampled_since, cut.stored_since);
+  EXPECT_FALSE(cut.removes_handled);
+  EXPECT_TRUE(facts.streams[2].removes_handled);
+  EXPECT_EQ(facts.streams[2].sampled_since, TimePoint());
+  EXPECT_THAT(facts.streams[4].stored_subjects, testing::UnorderedElementsAre("kv.>", "cut.b"));
 }
 
 TEST_F(ObservedSystem, SampleIsBoundedAndHasTheRareSubjects) {
