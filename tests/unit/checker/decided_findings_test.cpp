@@ -92,5 +92,13 @@ TEST_F(DecidedFindings, AreShownInEachFormatUnlessTheyAreSuppressed) {
   EXPECT_EQ(reasons, "in the baseline;waived;;in the baseline;waived;");
 }
 
+TEST_F(DecidedFindings, HaveNoRawMarkupInJunit) {
+  const std::string name = "<b>&\"";
+  const auto text = as_junit({{"QDR110", Severity::error, {name}, name, name, {{name, {name}}}, {name}, name}}, {name},
+                             Severity::error);
+  EXPECT_THAT(text, HasSubstr("<testsuite name=\"saga &lt;b&gt;&amp;&quot;\""));
+  EXPECT_THAT(text, Not(HasSubstr("<b>")));
+}
+
 }  // namespace
 }  // namespace quadrille::checker::decided

@@ -71,6 +71,11 @@ TEST_F(ChangedFields, OfAnEventAreJudgedAsItsStoredBytesAreRead) {
                 "optional int64 a = 1; optional sint64 b = 2; repeated int64 c = 3;",
                 "warning a was int32 and is int64 now; error b was int64 and is sint64 now; error c was int32 and is "
                 "repeated int64 now"},
+               {"optional sint32 a = 1; optional uint32 b = 2; optional Sugar c = 3; optional bytes d = 4;",
+                "optional int32 a = 1; optional uint64 b = 2; optional bytes c = 3; optional Sugar d = 4;",
+                "error a was sint32 and is int32 now; warning b was uint32 and is uint64 now; error c was message and "
+                "is bytes now; error d was bytes and is message now"},
+               {"reserved 5 to 7;", "reserved 5;", "error tea.Sugar"},
                {"optional int32 a = 1; required int32 b = 2; reserved 3, 4;",
                 "required int32 a = 1; required int32 b = 2; optional int32 c = 3; reserved 4;",
                 "error a is required in only one version, which cannot parse events without it; error c uses number 3, "
