@@ -11,6 +11,8 @@
 #include "unit/rerun/parsed.hpp"
 #include "unit/rerun/scripted_bazaar.hpp"
 
+#include <map>
+
 namespace bazaar::scripted {
 namespace {
 
@@ -112,6 +114,81 @@ TEST(DescribedEffects, AreCutAtTheirLimits) {
   cut[1].push_back("… (101 elements)");
   EXPECT_EQ(replay::bounded_payload({std::string(2001, 'a'), std::vector<int>(101)}, 9000), cut);
   EXPECT_EQ(replay::bounded_payload({10, 20}, 3), (Json{{"(too large)", "[10… (7 bytes)"}}));
+}
+
+TEST(DescribedEffects, ShowAnAnswerAsAMessageOnlyIfItIsNoPlainText) {
+  const std::map<std::string, std::string> answers{{"hi", "hi"},  // each of these four is a valid message too
+                                                   {"h ", "h "},
+                                                   {"h\th\nh\r", "h\th\nh\r"},
+                                                   {"h\37", "13: 31"},
+                                                   {"h\33", "13: 27"},
+                                                   {"h\200\1", "13: 128"},
+                                                   {"\n\t{not json", "1: \"{not json\""},
+                                                   {"\7\377", "\7?"}};
+  for (const auto& [answer, shown] : answers) {
+    auto record = parsed<StepRecord>("effect { function: 'outside' row { cell {} } }");
+    record.mutable_effect(0)->set_answer(answer);
+    record.mutable_effect(0)->mutable_row(0)->mutable_cell(0)->set_value(answer);
+    const auto effect = replay::effects_json(record).at(0);
+    EXPECT_EQ(effect["result"], shown);
+    EXPECT_EQ(effect["rows"][0][0], shown);
+  }
+}
+
+TEST(DescribedEffects, HaveAKindAndBoundedValues) {
+  auto record = parsed<StepRecord>(R"(effect { function: 'sql' argument: 'UPDATE a SET b = 1' } effect { function: 'sql' }
+      effect { function: 'hold' } effect { function: 'add' } effect { function: 'release' } effect { function: 'settle' }
+      effect { function: 'deadline' } effect { function: 'timer' } effect { function: 'cancel_timer' }
+      effect { function: 'calls' argument: 'Charge' row {} row {} } effect { function: 'idempotency_key' answer: 'k' })");
+  auto& query = *record.mutable_effect(0);
+  for (int i = 0; i < 21; ++i) query.add_row()->add_cell()->set_value(std::to_string(i));
+  query.add_argument(std::string(2001, 'a'));
+  query.set_error(std::string(2002, 'e'));
+  const auto effects = replay::effects_json(record);
+  std::string text;
+  for (const auto& effect : effects)
+    text += replay::plain_text(effect["kind"]) + ":" + replay::plain_text(effect["result"]) + " ";
+  EXPECT_EQ(text,
+            "sql:21 rows sql:0 rows hold:refused hold:refused hold:0 hold:0 timer: timer: timer: call:2 rows call: ");
+  EXPECT_EQ(effects[0]["rows"].size(), 20U);
+  EXPECT_EQ(effects[0]["rows"].back().dump(), R"(["19"])");
+  EXPECT_EQ(effects[0]["parameters"].at(0), std::string(2000, 'a') + "… (2001 bytes)");
+  EXPECT_EQ(effects[0]["error"], std::string(2000, 'e') + "… (2002 bytes)");
+}
+
+TEST(DescribedEffects, KeepOnlyTheStartOfAProvidersRequestWhenMasked) {
+  const auto masked = [](const std::string& effect) {
+    return replay::masked_effects_json(parsed<StepRecord>("effect { function: 'outside' " + effect + " }"))[0]["call"];
+  };
+  EXPECT_EQ(masked("argument: 'bank GET /cards?of=ada' response {}"), "outside(bank GET /cards …)");
+  EXPECT_EQ(masked("argument: ['bank POST /cards ada', 'ada'] response {}"), "outside(bank POST /cards …)");
+  for (const auto* other : {"argument: 'ada GET /cards'", "argument: 'for ada GET /cards' response {}", "response {}"})
+    EXPECT_EQ(masked(other), "outside(…)") << other;
+}
+
+TEST(DescribedState, LeavesOutOnlyAnEmptyContainerWhoseContentIsShown) {
+  const auto state = replay::state_json(parsed<quadrille::control::v1::StateChange>(R"(span { before: 2 after: 3 }
+      field { path: 'a' before: '{}' } field { path: 'a.x' after: '1' }
+      field { path: 'b' before: '[]' after: '7' } field { path: 'b[0]' after: '1' }
+      field { path: 'c' before: '7' } field { path: 'c.x' after: '1' }
+      field { path: 'd' after: '[]' } field { path: 'dx' before: '1' } field { path: 'e' after: 'null' })"));
+  std::string paths;
+  for (const auto& field : state["fields"]) paths += replay::plain_text(field["path"]) + " ";
+  EXPECT_EQ(paths, "a.x b b[0] c c.x d dx e ");
+}
+
+TEST_F(DescribedStep, NamesTheLastErrorOnlyIfItsAttemptDoesNot) {
+  auto step = step_of(record_ship({throws(std::runtime_error("busy"))}, {}));
+  const auto names_it = [&] { return replay::step_details(step).find("  last error: ") != std::string::npos; };
+  ASSERT_EQ(step["status"], "failing");
+  step["error"] = "busy";
+  EXPECT_FALSE(names_it());
+  step["attempts"].back()["error"] = nullptr;
+  EXPECT_TRUE(names_it());
+  step["status"] = "stuck";
+  EXPECT_FALSE(names_it());
+  step.update({{"status", "failing"}, {"error", ""}});
+  EXPECT_FALSE(names_it());
 }
 
 TEST(TraceUrl, IsAWebAddressWithThePlaceholder) {

@@ -99,6 +99,21 @@ TEST_F(CardSummary, NamesTheTimeoutThatWillEndTheWaitForAnOperator) {
                                                "1970-01-01T00:15:00"));
 }
 
+TEST_F(CardSummary, NamesNoTimeoutWhileATimerIsStuckToo) {
+  record("OrderPlaced", {});
+  record("PaymentCharged", 0);
+  park("shipping", "Ship", 1);
+  park("order", "Expire", 0);
+  auto& notice = events_.back();
+  v1::StepStuck stuck;
+  ASSERT_TRUE(stuck.ParseFromString(notice.payload));
+  stuck.set_event_type("quadrille.v1.Timer");
+  notice.payload = stuck.SerializeAsString();
+  notice.id = "stuck timer";
+  notice.recorded_at += std::chrono::minutes(1);
+  EXPECT_THAT(summary(), ::testing::StartsWith("Stuck at shipping.Ship. Waits for an operator."));
+}
+
 TEST_F(CardSummary, NamesTheEndOfACompletedSagaBesideItsStuckDebt) {
   record("OrderPlaced", {});
   record("PaymentPending", 0);
@@ -200,6 +215,15 @@ TEST_F(CardDiagnosis, ShowsAFailingStepAndThenTheChoicesOfTheCompletedSaga) {
   record("OrderCompleted", 2);
   EXPECT_THAT(diagnosis(),
               ::testing::ContainsRegex("^Completed.*payment.Charge.*shipping.Ship.*emitted ParcelShipped"));
+}
+
+TEST_F(CardDiagnosis, PassesOverAStepThatHasFailedAndThenEmittedNothing) {
+  record("OrderPlaced", {});
+  add_record("shipping", "Abandon", 0).set_error("busy");
+  record("PaymentPending", 0);
+  EXPECT_THAT(diagnosis(), HasSubstr("Deciding step: shipping.Abandon"));
+  add_record("shipping", "Abandon", 0).set_time_us(1);
+  EXPECT_THAT(diagnosis(), HasSubstr("Deciding step: payment.Charge"));
 }
 
 }  // namespace

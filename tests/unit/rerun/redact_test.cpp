@@ -7,6 +7,7 @@
 #include "replay/personal.hpp"
 #include "replay/stepper.hpp"
 #include "replay/stream_history.hpp"
+#include "unit/rerun/parsed.hpp"
 
 #include <gmock/gmock.h>
 #include <google/protobuf/dynamic_message.h>
@@ -113,6 +114,104 @@ TEST_F(Redact, HidesItWhereAPayloadIsShown) {
   nlohmann::ordered_json unknown{{"undecoded", "no contract given declares clinic.Gone"}, {"bytes", "QWRh"}};
   replay::hide_personal(unknown, "clinic.Gone", contracts_->pool());
   EXPECT_FALSE(unknown.contains("bytes")) << "nothing says what is personal in them";
+}
+
+TEST_F(Redact, HidesRawBytesAndWhatItCannotDecode) {
+  const auto shown = [&](const std::string& json, const std::string& type = "clinic.Admitted") {
+    auto payload = nlohmann::ordered_json::parse(json);
+    replay::hide_personal(payload, type, contracts_->pool());
+    return payload.dump();
+  };
+  EXPECT_EQ(shown("null"), "null");
+  EXPECT_EQ(shown("null", "clinic.Gone"), "null");
+  EXPECT_EQ(shown(R"({"name":"Ada"})", "clinic.Gone"), R"({"undecoded":"no known contract declares clinic.Gone"})");
+  EXPECT_EQ(shown(R"({"undecoded":"damaged","bytes":"QWRh"})"), R"({"undecoded":"damaged"})");
+  EXPECT_EQ(shown(R"({"@bytes":"QWRh"})"), R"x({"@bytes":"(personal)"})x");
+  EXPECT_EQ(shown(R"({"contact":[{"@bytes":"QWRh"},{"mail":"a"},7],"ward":{"@bytes":"Nw=="}})"),
+            R"x({"contact":[{"@bytes":"(personal)"},{"mail":"(personal)"},7],"ward":{"@bytes":"Nw=="}})x");
+}
+
+TEST_F(Redact, FollowsANewerContractIntoMapsAndSingleMessages) {
+  const auto with = [](const std::string& fields, const std::string& mark) {
+    const auto text = std::regex_replace(patient_events, std::regex("uint32 age.*"), fields);
+    return contracts_of(std::regex_replace(text, std::regex("string ward = 2"), "$&" + mark));
+  };
+  const std::string fields = "Contact next = 8; map<string, Contact> kin = 9;";
+  const auto then = with(fields, "");
+  const auto shown = [&](const std::string& fields_today) {
+    auto payload = nlohmann::ordered_json::parse(
+        R"({"next":{"mail":"a","ward":"1"},"kin":{"x":{"mail":"b"},"y":{"ward":"2"}}})");
+    const auto today = with(fields_today, " [(quadrille.v1.field).pii = DIRECT]");
+    replay::hide_personal(payload, "clinic.Admitted", then->pool(), &today->pool());
+    return std::regex_replace(payload.dump(), std::regex(R"x("\(personal\)")x"), "*");
+  };
+  EXPECT_EQ(shown(fields), R"({"next":{"mail":*,"ward":*},"kin":{"x":{"mail":*},"y":{"ward":*}}})");
+  for (const auto* other : {"", "string next = 8; Contact kin = 9;"})
+    EXPECT_EQ(shown(other), R"({"next":{"mail":*,"ward":"1"},"kin":{"x":{"mail":*},"y":{"ward":"2"}}})") << other;
+}
+
+TEST_F(Redact, HidesAnEventsValuesInATextOrElseTheWholeText) {
+  const auto shown = [&](const std::string& type, const std::string& payload) {
+    Event event;
+    event.type = type;
+    event.payload = payload;
+    return replay::without_personal_values("no bed for Grace in c-17", event, contracts_->pool());
+  };
+  EXPECT_EQ(shown("clinic.Admitted", "\n\4c-17\22\5Grace"), "no bed for (personal) in c-17");
+  EXPECT_EQ(shown("clinic.Admitted", "\22\7Grace"), "");
+  EXPECT_EQ(shown("clinic.Gone", "\22\5Grace"), "");
+}
+
+TEST_F(Redact, HidesAResourcesNameOnlyIfItMayComeFromPersonalData) {
+  const auto left = [&](const std::string& events, const std::string& record) {
+    auto one = parsed<casefile::v1::Case>(events + " header { state {} step_record { key: 'k' " + record +
+                                          " effect { function: 'release' argument: ['till', '5'] } } }");
+    redact(one, contracts_->pool());
+    EXPECT_EQ(one.header().state_size(), 0);
+    const auto& after = one.header().step_record(0);
+    EXPECT_FALSE(after.has_command());
+    const auto& use = *after.effect().rbegin();
+    return after.key().substr(0, 8) + " " + use.argument(0) + " " + use.argument(1);
+  };
+  const std::string plain = R"(event { type: 'clinic.Admitted' payload: '\n\001c' })";
+  const std::string named = R"(type: 'clinic.Admitted' payload: '\022\003Ada' })";
+  EXPECT_EQ(left(plain, "effect { function: 'sql' argument: ['DELETE', 'a'] }"), "k till 5");
+  EXPECT_EQ(left(plain, "effect { function: 'sql' row {} }"), "k (redacted) 5");
+  EXPECT_EQ(left(plain, "effect { function: 'outside' answer: 'a' }"), "k (redacted) 5");
+  EXPECT_EQ(left(plain, "effect { function: 'outside' answer: 'a' exception: RETRY }"), "k till 5");
+  EXPECT_EQ(left(plain, "command: 'a'"), "k (redacted) 5");
+  EXPECT_EQ(left("event { " + named, ""), "redacted (redacted) 5");
+  EXPECT_EQ(left("event { key: 'k' " + named, ""), "k (redacted) 5");
+  EXPECT_EQ(left("event { type: 'clinic.Gone' }" + plain, ""), "redacted (redacted) 5");
+}
+
+TEST_F(Redact, LeavesAPersonalValueNowhereInACase) {
+  const auto contracts = contracts_of(std::regex_replace(
+      patient_events, std::regex("string case_id = 1 .*"),
+      "string case_id = 1 [(quadrille.v1.field) = { key: true, pii: DIRECT }]; Contact next = 8;"
+      "repeated string alias = 9 [(quadrille.v1.field).pii = DIRECT];"));
+  auto one = parsed<casefile::v1::Case>(R"(
+      event { id: 'a' type: 'clinic.Admitted' key: 'Grace' subject: 'Grace' payload: '\n\005Grace' '\032\007\n\005Grace'
+              '\032\007\n\005Grace' '\102\007\n\005Grace' '\112\005Grace\112\005Grace' '\172\005Grace' }
+      event { id: 'b' type: 'clinic.Admitted' payload: '\022\007Grace' }
+      header { step_record { key: 'Grace' cause_id: 'a' edited_payload: '\022\005Grace' }
+               step_record { cause_id: 'b' edited_payload: '\022\007Grace' error: 'refused'
+                 effect { function: 'outside' argument: ['Grace', 'Grace'] error: 'Grace' response { header: 'Grace' } }
+                 effect { function: 'sql' argument: ['SELECT', 'Grace'] row { cell { value: 'Grace' } } }
+                 effect { function: 'timer' argument: 'Lapse' } } })");
+  redact(one, contracts->pool());
+  EXPECT_THAT(one.DebugString(), ::testing::Not(::testing::HasSubstr("Grace")));
+  EXPECT_FALSE(one.event(0).left_out());
+  EXPECT_TRUE(one.event(1).left_out());
+  const auto& records = one.header().step_record();
+  EXPECT_EQ(records[0].key(), one.event(0).key());
+  EXPECT_THAT(records[0].edited_payload(), ::testing::EndsWith(one.event(0).key()));
+  EXPECT_FALSE(records[1].has_edited_payload());
+  EXPECT_EQ(records[1].effect(0).error(), "refused");
+  EXPECT_THAT(records[1].effect(0).redacted_argument(), ::testing::ElementsAre(0, 1));
+  EXPECT_FALSE(records[1].effect(0).redacted_result());
+  EXPECT_TRUE(records[1].effect(1).redacted_result());
+  EXPECT_EQ(records[1].effect(2).argument(0), "Lapse");
 }
 
 TEST_F(Redact, KeepsAnErrorOnlyForTheLatestAttemptOfAStepThatStillFails) {
