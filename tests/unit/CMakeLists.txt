@@ -39,7 +39,7 @@ quadrille_tests(tool_tests IN tools_test
        quadrille::testing quadrille::tracker)
 quadrille_tests(rerun_tests IN tools_test
   SOURCES rerun/case_file_test.cpp rerun/collect_test.cpp rerun/conducted_test.cpp rerun/course_test.cpp rerun/fuzz_test.cpp
-          rerun/own_main_test.cpp rerun/redact_test.cpp rerun/rerun_test.cpp
+          rerun/own_main_test.cpp rerun/redact_test.cpp rerun/rerun_test.cpp rerun/saga_rerun_test.cpp
   DEPS quadrille::cases quadrille::double_void quadrille::memory quadrille::orchestrated_shop quadrille::rerun quadrille::testing
        nlohmann_json::nlohmann_json)
 quadrille_contract(bazaar_contract PROTOS rerun/bazaar.proto IMPORT_DIR rerun)
