@@ -98,6 +98,37 @@ TEST(Conform, FindsAReactionNobodyDeclares) {
   EXPECT_LT(report.fitness, 1.0);
 }
 
+TEST(Conform, FindsAReactionWithoutAnyCause) {
+  Traffic traffic;
+  traffic.checkout();
+  traffic.events[2].causation_id.clear();
+  const auto report = traffic.judge();
+  EXPECT_EQ(report.unrecorded_causes, 0U);
+  EXPECT_THAT(report.undeclared, ElementsAre(::testing::Pair("nothing -> inventory -> StockReserved", 1U)));
+}
+
+TEST(Conform, TellsThePercentilesOfUnequalDelays) {
+  Traffic traffic;
+  for (int i = 0; i < 100; ++i) {
+    const auto saga = std::to_string(i);
+    const auto placed = traffic.say("order", "OrderPlaced", -1, saga);
+    const auto start = traffic.events.back().recorded_at;
+    traffic.say("payment", "PaymentAuthorized", placed, saga);
+    traffic.events.back().recorded_at = start + (100 - i) * 1ms;
+  }
+  std::vector<std::chrono::microseconds> percentiles;
+  for (const auto& [edge, use] : traffic.judge().edges)
+    if (use.count > 0) percentiles.insert(percentiles.end(), {use.p50, use.p90, use.p99});
+  EXPECT_THAT(percentiles, ::testing::UnorderedElementsAre(0ms, 0ms, 0ms, 51ms, 90ms, 99ms));
+}
+
+TEST(Conform, FindsAnEventOnAnotherSubject) {
+  Traffic traffic;
+  traffic.checkout();
+  traffic.events[0].subject = "evt.3.order.other.OrderPlaced";
+  EXPECT_THAT(traffic.codes(), ElementsAre("QDR201"));
+}
+
 TEST(Conform, DoesNotJudgeByACauseItHasNotRead) {
   Traffic traffic;
   traffic.checkout();

@@ -77,6 +77,15 @@ TEST_F(Collect, ASagaBringsAlongWhatItsStreamsHeldBefore) {
   }
 }
 
+TEST_F(Collect, EachStreamBringsItsOwnEarlierEventsAndNoLaterOnes) {
+  const std::vector events{event("a", "ann", 1, 1), event("b", "bob", 1, 2), event("b", "ann", 2, 3),
+                           event("a", "bob", 2, 4), event("b", "bob", 3, 5), event("c", "ann", 3, 6)};
+  for (const auto& source : {file(events), archive(events)}) {
+    EXPECT_THAT(ids_of(collect(source, "b")), ElementsAre("a/ann@1", "b/bob@1", "b/ann@2", "a/bob@2", "b/bob@3"));
+    EXPECT_THAT(all(source).at("a"), ElementsAre("a/ann@1", "b/bob@1", "a/bob@2"));
+  }
+}
+
 TEST_F(Collect, NoOtherUserReadsWhatIsKeptMeanwhile) {
   const auto source = file(traffic_of_three());
   const auto temporary = folder_.path() / "temporary";

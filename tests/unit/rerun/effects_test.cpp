@@ -1,6 +1,9 @@
 // How a rerun answers and compares the calls, takes and failures of a step.
 #include "quadrille/provider.hpp"
 #include "quadrille/testing/provider.hpp"
+#include "replay/rerun/bench.hpp"
+#include "replay/rerun/effect_comparison.hpp"
+#include "unit/rerun/parsed.hpp"
 #include "unit/rerun/scripted_bazaar.hpp"
 
 namespace bazaar::scripted {
@@ -36,6 +39,50 @@ TEST_F(RerunEffects, AChangedTakeIsGrantedUnlessTheRecordHasARefusedOne) {
             "Ship different: Refused -> Refused | - add(stock, -9) | + add(stock, -1)" + open + "no");
   EXPECT_EQ(changed({refusal}, {take(9), refusal}),
             "Ship different: Refused -> Refused | + add(stock, -9)" + open + "yes");
+}
+
+TEST_F(RerunEffects, OnlyASmallerTakeInPlaceOfAGrantedOneIsSure) {
+  const auto guess = [](const std::string& recorded, const std::vector<std::string>& calls) {
+    const auto record = quadrille::parsed<StepRecord>(recorded);
+    quadrille::rerun::EffectComparison comparison(record);
+    quadrille::control::v1::Effect call;
+    for (const auto& text : calls) comparison.match(call = quadrille::parsed<decltype(call)>(text));
+    const std::string answer = comparison.assume_refusal(call, false) ? "refused" : "granted";
+    return answer + std::string(comparison.unchecked().size(), '?');
+  };
+  const std::string one = "function: 'add' argument: ['a', '-1']";
+  const std::string two = "effect { function: 'add' argument: ['a', '-2'] ";
+  const std::string granted = two + "number: 1 }";
+  EXPECT_EQ(guess(granted, {one}), "granted");
+  EXPECT_EQ(guess(granted + two + "}", {one}), "granted");
+  EXPECT_EQ(guess(granted + "truncated: true", {one}), "granted?");
+  EXPECT_EQ(guess(granted, {"function: 'add' argument: ['b', '-1']"}), "granted?");
+  EXPECT_EQ(guess(granted, {"function: 'hold' argument: ['a', '1']"}), "granted?");
+  EXPECT_EQ(guess(granted, {one, one}), "granted?");
+  EXPECT_EQ(guess(two + "number: 1 exception: RETRY }", {one}), "granted?");
+  EXPECT_EQ(guess(two + "number: 1 redacted_argument: 0 }", {one}), "granted??");
+  EXPECT_EQ(guess(two + "number: 1 redacted_result: true }", {one}), "granted?");
+  EXPECT_EQ(guess("effect { function: 'hold' argument: ['a', '-2'] number: 1 }", {one}), "granted?");
+  EXPECT_EQ(guess("effect { function: 'hold' argument: ['a', '2'] }", {one}), "refused?");
+  EXPECT_EQ(guess("effect { function: 'release' argument: 'a' }", {one}), "granted?");
+}
+
+TEST_F(RerunEffects, ACompensationWasEarlyUnlessItsOwnStepHasAnEvent) {
+  namespace rerun = quadrille::rerun;
+  const Rerunner payment(payment_);
+  const auto item = [&](const std::string& step, std::size_t events) {
+    rerun::Item made;
+    if (!step.empty()) made.run.emplace().step = &payment.part().step(step);
+    made.recorded.resize(events);
+    return made;
+  };
+  const auto had_event_to_undo = [&](const rerun::Item& earlier) {
+    rerun::Plan plan;
+    plan.items = {item("", 1), earlier, item("Refund", 1)};
+    return rerun::watch_for(payment.part(), plan, *plan.items.back().run, {}).had_event_to_undo;
+  };
+  EXPECT_TRUE(had_event_to_undo(item("Charge", 1)));
+  EXPECT_FALSE(had_event_to_undo(item("Charge", 0)));
 }
 
 TEST_F(RerunEffects, AreSummedUnlessTheirStepRefusesOrThrows) {
@@ -82,6 +129,8 @@ TEST_F(RerunEffects, ANewCallGetsAnEmptyAnswerOnlyForATest) {
       "Ship different: Shipped -> Shipped | + outside(name) | + outside(count) | unchecked the answer to a new call; "
       "the test gives it an empty one, which you can replace in .outside()");
   EXPECT_EQ(text, "{}");
+  shipping_.on_ship = {[](Step& step) { return !step.idempotency_key().empty(); }};
+  EXPECT_TRUE(ship_.run(one).run().at(0).stopped()) << "the step would call the real system with the key";
 }
 
 TEST_F(RerunEffects, AFailureIsNewRepairedOrTheSame) {
@@ -209,6 +258,8 @@ TEST_F(RerunEffects, AProvidersResponseIsJudgedAgain) {
   EXPECT_EQ(outline(ship_.run(one)), "Ship same: Shipped -> Shipped");
   verdict = ProviderVerdict::success;
   EXPECT_EQ(outline(ship_.run(one)), "Ship different: an error -> Shipped" + judged + "success instead of unknown");
+  one.mutable_header()->set_keeps_events(true);
+  EXPECT_EQ(outline(ship_.run(one)), "Ship same: Shipped -> Shipped");
 }
 
 }  // namespace

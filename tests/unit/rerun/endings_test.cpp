@@ -76,6 +76,9 @@ TEST(Divergence, IsLegalOnlyIfATimerOrARuleExplainsIt) {
       {"", shipped, false},
       {by_timer, "", true},
       {"", by_timer, true},
+      {by_timer, "run { step: 'Abandon' key: '1' start: TIMER }", true},
+      {by_timer, emits("Abandon", "bazaar.Refused", "start: TIMER cause_id: 'other'", R"({"id":"2"})"), true},
+      {by_timer, emits("Abandon", "bazaar.Refused", "start: TIMER", R"({"id":"2"})"), false},
       {shipped, emits("Ship", "bazaar.Shipped", "cause_id: 'charged'", R"({"id":"2"})"), false},
       {shipped, abandoned + fails, false},
       {shipped + fails, abandoned + fails, true},
@@ -133,6 +136,15 @@ TEST(StoryReruns, PredictTheEndingFromEachKindOfRun) {
     EXPECT_EQ(predict(run, false), as_recorded) << run;
     EXPECT_EQ(predict(run, true), without_end.empty() ? as_recorded : without_end) << run;
   }
+}
+
+TEST(StoryReruns, PredictNoNewFailureForASagaThatStaysStuck) {
+  const auto& story = named("stuck");
+  const quadrille::history::Declared contracts(story.cast->model);
+  const auto rerun = story.rerun(throwing("Ship", std::runtime_error("broken otherwise")));
+  const auto found = quadrille::cases::predict_ending(rerun, &contracts, story.participants());
+  EXPECT_EQ(found.kind, quadrille::cases::Prediction::Kind::same_ending) << found.reason;
+  EXPECT_EQ(found.recorded + " " + found.predicted, "STUCK STUCK");
 }
 
 }  // namespace

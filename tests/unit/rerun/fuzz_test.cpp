@@ -7,10 +7,15 @@
 #include "replay/cases/vary.hpp"
 #include "replay/rerun/disturbance.hpp"
 #include "replay/rerun/rerun.hpp"
+#include "replay/rerun/variation.hpp"
+#include "unit/rerun/parsed.hpp"
 
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <map>
+#include <random>
+#include <set>
 #include <stdexcept>
 
 namespace quadrille::rerun {
@@ -51,6 +56,70 @@ FuzzOptions with_long_delays() {
   auto options = tries(80, std::chrono::hours(20));
   options.seed = 1'000;
   return options;
+}
+
+TEST(Fuzz, DisturbsTheOrderAndTheTimesOfDeliveries) {
+  using Kind = Disturbance::Kind;
+  const auto at = [](int second) { return TimePoint(std::chrono::seconds(second)); };
+  const std::vector<Delivered> deliveries{{"a", "A", at(1)}, {"b", "B", at(2)}, {"c", "C", at(3)}};
+  const std::vector<std::pair<Disturbance, std::string>> cases{
+      {{Kind::moved, "a", 1}, "A comes 1 place later: b2 a3 c3"},
+      {{Kind::moved, "a", 5}, "A comes 5 places later: b2 c3 a3"},
+      {{Kind::moved, "c", -1}, "C comes 1 place earlier: a1 c2 b2"},
+      {{Kind::moved, "b", -2}, "B comes 2 places earlier: b1 a1 c3"},
+      {{Kind::twice, "a", 0}, "A comes again at once: a1 a2 b2 c3"},
+      {{Kind::twice, "a", 2}, "A comes again 2 places later: a1 b2 c3 a3"},
+      {{Kind::late, "a", 2000}, "A comes 2000 ms later: b2 a3 c3"},
+      {{Kind::late, "x", 2000}, "x comes 2000 ms later: a1 b2 c3"},
+      {{Kind::lost, "b", 0}, "B is lost and redelivered 10 s later: a1 c3 b12"}};
+  for (const auto& [change, expected] : cases) {
+    auto result = text(change, deliveries) + ":";
+    for (const auto& one : disturb(deliveries, {change}))
+      result += " " + one.event_id + std::to_string(one.at.time_since_epoch() / std::chrono::seconds(1));
+    EXPECT_EQ(result, expected);
+  }
+  EXPECT_EQ(disturb({deliveries[1]}, {{Kind::moved, "b", 1}}), std::vector{deliveries[1]});
+}
+
+TEST(Fuzz, DrawsEveryDisturbanceWithinItsLimits) {
+  using Kind = Disturbance::Kind;
+  std::set<std::size_t> sizes;
+  std::set<std::string> events;
+  std::map<Kind, std::set<std::int64_t>> amounts;
+  for (std::uint64_t seed = 0; seed < 300; ++seed) {
+    std::mt19937_64 random(seed);
+    const auto all = draw({{"a", "A", {}}, {"b", "B", {}}}, std::chrono::milliseconds(4), random);
+    sizes.insert(all.size());
+    for (const auto& one : all) {
+      events.insert(one.event_id);
+      amounts[one.kind].insert(one.amount);
+    }
+  }
+  EXPECT_EQ(sizes, (std::set<std::size_t>{1, 2, 3, 4}));
+  EXPECT_EQ(events, (std::set<std::string>{"a", "b"}));
+  EXPECT_EQ(amounts, (decltype(amounts){{Kind::moved, {-2, -1, 1, 2}},
+                                        {Kind::twice, {0, 1}},
+                                        {Kind::lost, {0}},
+                                        {Kind::late, {1, 2, 3, 4}}}));
+}
+
+TEST(Fuzz, ARunSeesItsRecordedTimeUnlessItIsOverASecondLate) {
+  using std::chrono::milliseconds;
+  TimePoint::duration largest{};
+  const auto offset = [&](casefile::v1::Run::Start start, int recorded_ms) {
+    control::v1::StepRecord record;
+    record.set_time_us(std::int64_t{recorded_ms} * 1000);
+    PlannedRun run;
+    run.start = start;
+    run.record = recorded_ms == 0 ? nullptr : &record;
+    return time_offset(run, TimePoint(milliseconds(5000)), largest) / milliseconds(1);
+  };
+  using Run = casefile::v1::Run;
+  EXPECT_EQ(offset(Run::EVENT, 5007), 7);
+  EXPECT_EQ(offset(Run::TIMER, 5002), 2);
+  EXPECT_EQ(offset(Run::EVENT, 4000), -1000);
+  EXPECT_EQ(offset(Run::EVENT, 3999), 0);
+  EXPECT_EQ(offset(Run::TIMER, 0), 7) << "a timer is never early to the step that armed it";
 }
 
 TEST(Fuzz, WhatTheFrameworkToleratesNeverDiverges) {
@@ -163,6 +232,39 @@ TEST(Disturb, MovesRepeatsAndDelays) {
   EXPECT_EQ(ids({{Kind::late, "a", 11}}), "bac");
   EXPECT_EQ(ids({{Kind::lost, "b", 0}}), "acb");
   EXPECT_EQ(text({Kind::moved, "c", -1}, all), "C comes 1 place earlier");
+}
+
+TEST(Vary, ChangesOnlyTheNamedEventsAndCommandsOfTheSaga) {
+  using Kind = cases::Change::Kind;
+  using std::chrono::seconds;
+  const auto one = parsed<Case>(R"(header { saga_id: 's' step_record { participant: 'p' step: 'Start' command: '' }
+        step_record { participant: 'p' step: 'Hear' cause_id: 'a' }
+        step_record { participant: 'q' step: 'Finish' cause_id: 'a' command: '' } }
+      event { id: 'x' type: 't.X' saga_id: 'other' } event { id: 'a' type: 't.A' saga_id: 's' recorded_at { seconds: 1 } }
+      event { id: 'b' type: 't.B' saga_id: 's' recorded_at { seconds: 2 } }
+      event { id: 'c' type: 'u.B' saga_id: 's' recorded_at { seconds: 3 } })");
+  const auto varied = [&](const std::vector<cases::Change>& changes) -> std::string {
+    try {
+      const auto variation = cases::vary(one, "p", changes).header().variation();
+      auto result = variation.participant() + ", " + variation.name() + ":";
+      for (const auto& heard : variation.hears()) result += " " + heard.event_id() + std::to_string(heard.at().seconds());
+      for (const auto& sent : variation.command())
+        result += " " + sent.participant() + "." + sent.step() + " x" + std::to_string(sent.times()) + " +" +
+                  std::to_string(sent.delay_us());
+      return result;
+    } catch (const std::runtime_error& error) {
+      return std::string(error.what()).substr(0, 23);
+    }
+  };
+  const cases::Change later{Kind::delay, "Finish", seconds(1)};
+  const cases::Change twice{Kind::twice, "Finish"};
+  EXPECT_EQ(varied({{Kind::first, "c"}, {Kind::twice, "A"}}), "p, first c, twice A: c1 a1 a1 b2");
+  EXPECT_EQ(varied({{Kind::delay, "A", seconds(5)}, {Kind::drop, "b"}}), "p, later A, without b: c3 a6");
+  EXPECT_EQ(varied({twice, later, later}), "p, twice Finish, later Finish, later Finish: a1 b2 c3 q.Finish x2 +2000000");
+  EXPECT_EQ(varied({{Kind::drop, "Finish"}, twice}), "p, without Finish, twice Finish: a1 b2 c3 q.Finish x0 +0");
+  EXPECT_EQ(varied({{Kind::drop, "B"}}), "'B' is ambiguous: the c");
+  for (const auto kind : {Kind::first, Kind::set}) EXPECT_EQ(varied({{kind, "Finish"}}), "Finish is a command; on");
+  for (const auto* name : {"X", "Start", "Hear"}) EXPECT_EQ(varied({{Kind::drop, name}}), "the case holds no event");
 }
 
 TEST(Vary, SetsAFieldAndNamesThoseThereAre) {

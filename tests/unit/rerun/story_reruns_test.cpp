@@ -308,6 +308,32 @@ TEST(StoryReruns, FindTheSmallestFaultsThatChangeAnEnding) {
   quadrille::expect_golden("stories_fuzzed.txt", without_ids(text));
 }
 
+TEST(StoryReruns, FuzzAVariationFurther) {
+  const auto& story = named("booked");
+  const Tamper impatient = [&](const std::string& name, const Message&, Step& step) {
+    return name != "Sell" || step.now() < quadrille::to_time(story.saga.event(0).recorded_at()) + 6min;
+  };
+  const auto late = quadrille::cases::vary(story.saga, "hall", {{Change::Kind::delay, "Paid", 50s}});
+  const auto report = story.run("hall", late, impatient, {.tries = 8, .seed = 3, .latest = 8h, .tolerated = {}});
+  EXPECT_EQ(report.variation(), "later Paid, Paid is lost and redelivered 10 s later");
+}
+
+TEST(StoryReruns, DeliverNoEventWhosePayloadWasLeftOut) {
+  const auto& story = named("sold");
+  auto one = story.saga;
+  one.mutable_event(1)->set_left_out(true);
+  one.mutable_event(1)->clear_payload();
+  int runs = 0;
+  const auto report = story.run("shipping", quadrille::cases::vary(one, "shipping", {}),
+                                [&](const std::string&, const Message&, Step&) { return ++runs > 0; });
+  EXPECT_EQ(runs, 0);
+  ASSERT_EQ(report.run_size(), 1);
+  EXPECT_TRUE(report.run(0).stopped());
+  EXPECT_THAT(report.run(0).asked(), ::testing::ElementsAre(::testing::StartsWith("the payload of bazaar.Charged")));
+  EXPECT_EQ(report.run(0).error(), "the recording does not contain " + report.run(0).asked().at(0));
+  EXPECT_EQ(report.run(0).note(), "still pending when the run ends");
+}
+
 TEST(StoryReruns, DoubtOnlyWhatFollowsFromACommandWithoutAResult) {
   auto story = named("notified twice");
   const auto doubts = [&](const Tamper& tamper) {

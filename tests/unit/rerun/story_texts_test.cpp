@@ -69,7 +69,12 @@ TEST(StoryTexts, ShowEveryFieldOfACase) {
     auto one = lease.saga;
     one.mutable_header()->set_saga_id(saga_id);
     if (saga_id != lease.saga.header().saga_id()) one.mutable_header()->clear_step_record();
-    return replay::describe_saga(one, linked_types(), lease.cast->model, {});
+    auto saga = replay::describe_saga(one, linked_types(), lease.cast->model, {});
+    for (auto step : nlohmann::ordered_json(saga["steps"])) {  // the steps of another account are not shown
+      step["key"] = "b";
+      saga["steps"].push_back(step);
+    }
+    return saga;
   });
   for (const auto& step : stream["steps"]) text += replay::step_summary(step) + "\n";
   static const std::regex hash_of_cause("(\\.\\w+)-[0-9a-f]{8}\"");

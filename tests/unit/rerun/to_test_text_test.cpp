@@ -73,18 +73,46 @@ TEST_F(ToTestText, RunsSqlOnADatabaseAndNamesWhatToPrepare) {
       .expects("sql", {std::nullopt})
       .expects_no_more();
   )" + when_ + "\n      .then();\n}\n");
-  EXPECT_THAT(test_file("s-1", {test, {{"a.hpp"}, "second\n"}}),
-              ::testing::AllOf(
-                  ::testing::StartsWith(R"(// The recorded steps of saga "s-1", written by `quadrille case to-test`.
+  EXPECT_EQ(test_file("s-1", {test, {{"a.hpp"}, "second\n"}}),
+            R"(// The recorded steps of saga "s-1", written by `quadrille case to-test`.
 #include "a.hpp"
 #include "bazaar.pb.h"
 #include "quadrille/testing.hpp"
 #include "quadrille/testing/database.hpp"
 #include "quadrille/testing/replayed.hpp"
 #include "steps.hpp"
-)"),
-                  ::testing::HasSubstr("void expect_error("),
-                  ::testing::EndsWith(test.text + "\nsecond\n\n}  // namespace\n")));
+
+#include <google/protobuf/text_format.h>
+#include <gtest/gtest.h>
+
+#include <stdexcept>
+
+namespace {
+
+template <class Message>
+Message recorded(const char* text) {
+  Message message;
+  if (!google::protobuf::TextFormat::ParseFromString(text, &message)) throw std::runtime_error(text);
+  return message;
+}
+
+template <class Function>
+void expect_error(const std::string& text, const Function& run_step, const std::string& expected_kind = "") {
+  std::string error = "the step has not thrown";
+  std::string kind = "temporary";
+  try {
+    run_step();
+  } catch (const quadrille::Error& thrown) {
+    error = thrown.what();
+    if (thrown.disposition() != quadrille::Disposition::retry) kind = "permanent";
+  } catch (const std::exception& thrown) {
+    error = thrown.what();
+  }
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, text, error);
+  EXPECT_PRED_FORMAT2(::testing::IsSubstring, expected_kind, kind);
+}
+
+)" + test.text + "\nsecond\n\n}  // namespace\n");
 }
 
 TEST_F(ToTestText, EndsAnAggregatesStepsAtARecordedFailure) {
