@@ -8,7 +8,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <fstream>
+#include <stdexcept>
 
 namespace quadrille::cases {
 namespace {
@@ -84,6 +86,13 @@ TEST_F(Collect, EachStreamBringsItsOwnEarlierEventsAndNoLaterOnes) {
     EXPECT_THAT(ids_of(collect(source, "b")), ElementsAre("a/ann@1", "b/bob@1", "b/ann@2", "a/bob@2", "b/bob@3"));
     EXPECT_THAT(all(source).at("a"), ElementsAre("a/ann@1", "b/bob@1", "a/bob@2"));
   }
+}
+
+TEST_F(Collect, NamesAFileThatItCannotRead) {
+  const auto source = file({});
+  std::filesystem::remove(source.file);
+  EXPECT_THAT([&] { return collect(source, "a"); },
+              ::testing::ThrowsMessage<std::runtime_error>("cannot read " + source.file));
 }
 
 TEST_F(Collect, NoOtherUserReadsWhatIsKeptMeanwhile) {

@@ -3,6 +3,7 @@
 #include "quadrille/testing/provider.hpp"
 #include "replay/rerun/bench.hpp"
 #include "replay/rerun/effect_comparison.hpp"
+#include "replay/rerun/variation.hpp"
 #include "unit/rerun/parsed.hpp"
 #include "unit/rerun/scripted_bazaar.hpp"
 
@@ -83,6 +84,30 @@ TEST_F(RerunEffects, ACompensationWasEarlyUnlessItsOwnStepHasAnEvent) {
   };
   EXPECT_TRUE(had_event_to_undo(item("Charge", 1)));
   EXPECT_FALSE(had_event_to_undo(item("Charge", 0)));
+}
+
+TEST_F(RerunEffects, OnlyCommittedWritesInAnotherOrderChangeATable) {
+  namespace rerun = quadrille::rerun;
+  const Rerunner payment(payment_);
+  const auto has_changes = [&](const std::string& step, const std::string& more, bool is_earlier, bool is_done) {
+    const auto record = quadrille::parsed<StepRecord>("effect { function: 'sql' argument: 'DELETE FROM a' } " + more);
+    rerun::Plan plan;
+    plan.items.resize(2);
+    auto& writer = plan.items.at(is_earlier ? 0 : 1);
+    auto& run = writer.run.emplace();
+    run.step = &payment.part().step(step);
+    run.record = &record;
+    rerun::OwnTables tables(nullptr);
+    rerun::note_other_order(plan, &plan.items.at(is_earlier ? 1 : 0), {is_done ? &writer : nullptr}, tables);
+    return tables.has_changes();
+  };
+  for (const bool is_earlier : {false, true}) {
+    EXPECT_FALSE(has_changes("Charge", "", is_earlier, is_earlier));
+    EXPECT_TRUE(has_changes("Charge", "", is_earlier, !is_earlier));
+  }
+  EXPECT_FALSE(has_changes("Charge", "error: 'busy'", true, false));
+  EXPECT_FALSE(has_changes("FinishCharge", "", true, false)) << "a repeated notice";
+  EXPECT_TRUE(has_changes("FinishCharge", "event_id: 'e'", true, false));
 }
 
 TEST_F(RerunEffects, AreSummedUnlessTheirStepRefusesOrThrows) {

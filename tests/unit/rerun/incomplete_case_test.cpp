@@ -62,6 +62,20 @@ TEST_F(IncompleteCase, HasAMessageWithoutAResultInFlightUntilTheSagaHasEnded) {
   EXPECT_EQ(ship(one), "Ship not checked: " + result + no_record_);
 }
 
+TEST_F(IncompleteCase, TakesAStepAsSkippedOnlyForTheNamedTrigger) {
+  auto one = without_events_of("shipping", record());
+  auto& skipping = record_of(one, "Ship");
+  const auto with_skip = [&](const std::string& step, const std::string& cause_id) {
+    skipping = quadrille::parsed<StepRecord>("participant: 'shipping' key: '1' outcome: SUPERSEDED skipped { step: '" +
+                                             step + "' cause_id: '" + cause_id + "' }");
+    return ship(one);
+  };
+  const auto in_flight = ::testing::StartsWith("Ship in flight: nothing -> Shipped");
+  EXPECT_THAT(with_skip("Ship", one.event(1).id()), ::testing::Not(in_flight));
+  EXPECT_THAT(with_skip("Ship", "another event"), in_flight);
+  EXPECT_THAT(with_skip("Abandon", one.event(1).id()), in_flight);
+}
+
 TEST_F(IncompleteCase, DoesNotCountEffectsBeyondATruncatedRecordAsNew) {
   const std::string limit = " | unchecked effects beyond the size limit of a step record";
   auto one = record_ship({give(1), take(9)}, {give(1), take(2)});

@@ -72,6 +72,12 @@ TEST_F(RerunOfSql, AnswersAChangedQueryOnlyFromADatabaseThatHasTheRecordedRows) 
       on_scratch(record_ship({sql(vans_), refusal}, {sql(trips_)})),
       "Ship different: Refused -> Refused" + instead(vans_, trips_) + " | unchecked the rows of `" + trips_ + guess);
 
+  shipping_.on_ship = {sql(vans_)};
+  auto redacted = one;
+  record_of(redacted, "Ship").mutable_effect(0)->add_redacted_argument(1);
+  EXPECT_THAT(on_scratch_.run(one).run().at(0).unlike_scratch(), ::testing::IsEmpty());
+  EXPECT_THAT(on_scratch_.run(redacted).run().at(0).unlike_scratch(), ::testing::ElementsAre(vans_));
+
   alter("UPDATE vans SET driver = ''");
   shipping_.on_ship = {sql(big_vans_)};
   EXPECT_EQ(on_scratch(one),

@@ -76,6 +76,15 @@ TEST_F(StoredSagas, ComeWithTheirRecordsAndTheEventsThatTheirStepsSaw) {
   EXPECT_EQ(collected(), "ann1 ann2 ann3 Look");
   EXPECT_EQ(finder.stored_saga(sagas[2]).size(), 2U);
   EXPECT_THAT(finder.unavailable(), ::testing::IsEmpty());
+
+  store({happened(sagas[1], "bob", 1, 5), happened(sagas[2], "bob", 2, 6), happened(sagas[2], "bob", 3, 7)});
+  auto on_another_key = silent;
+  on_another_key.set_key("bob");
+  on_another_key.set_version(2);
+  commit([&](Transaction& one) {
+    one.history()->append(std::vector{HistoryStore::Record{sagas[1], on_another_key.SerializeAsString()}});
+  });
+  EXPECT_EQ(collected(), "ann1 ann2 ann3 bob1 bob2 LookLook");
 }
 
 TEST_F(StoredSagas, AreReadBeyondAPageUntilTheReaderStops) {

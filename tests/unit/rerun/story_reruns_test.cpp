@@ -305,6 +305,9 @@ TEST(StoryReruns, FindTheSmallestFaultsThatChangeAnEnding) {
   fuzz("booked", "hall", impatient);
   fuzz("booked", "checkout", untouched);
   fuzz("quoted", "quotes", untouched);
+  const auto& sold = named("sold");
+  text += casefile::as_text(
+      sold.run("order", sold.saga, untouched, {.tries = 16, .seed = 1'000, .latest = 8000h, .tolerated = {}}));
   quadrille::expect_golden("stories_fuzzed.txt", without_ids(text));
 }
 
@@ -322,7 +325,6 @@ TEST(StoryReruns, DeliverNoEventWhosePayloadWasLeftOut) {
   const auto& story = named("sold");
   auto one = story.saga;
   one.mutable_event(1)->set_left_out(true);
-  one.mutable_event(1)->clear_payload();
   int runs = 0;
   const auto report = story.run("shipping", quadrille::cases::vary(one, "shipping", {}),
                                 [&](const std::string&, const Message&, Step&) { return ++runs > 0; });

@@ -145,6 +145,25 @@ TEST(StoryTexts, HoldAllSalesAgainstTheirContract) {
   quadrille::expect_golden("stories_conformed.txt", without_ids(text));
 }
 
+TEST(StoryTexts, HoldJoinsRoundsAndTimersAgainstTheirContracts) {
+  std::string text;
+  for (const auto* name : {"no deposit", "renewed", "not booked", "short basket", "quoted", "dunned", "denied"}) {
+    const auto& story = named(name);
+    const quadrille::checker::Graph graph(story.cast->model);
+    const auto sagas = quadrille::checker::sagas(graph);
+    quadrille::conform::Conformance conformance(graph, sagas, {});
+    const auto events = casefile::events_of(story.saga);
+    for (const auto& event : events) conformance.take(event);
+    const auto report = conformance.finish(events.back().recorded_at, true);
+    text += "== " + story.name + "\n" + quadrille::conform::as_text(report, graph);
+    for (const auto& finding : report.findings) {
+      EXPECT_EQ(finding.code, "QDR203") << finding.message;
+      text += finding.message + "\n";
+    }
+  }
+  quadrille::expect_golden("stories_patterns_conformed.txt", without_ids(text));
+}
+
 TEST(StoryTexts, BecomeTestsOfEachParticipant) {
   std::string text;
   for (const auto* name : {"notified twice", "fourth lease", "renewed", "booked", "short basket", "quoted", "dunned"}) {
