@@ -36,13 +36,9 @@ TEST_F(Outlooks, ShowOwnCommitsAtOnceAndOthersAfterASurvey) {
   Deadline timer{.id = new_uuid(), .step = "Late", .key = "a", .saga_id = "saga", .due_at = now_ + 4h};
   const Deadline later{.id = new_uuid(), .step = "Later", .due_at = now_ + 5h};
   for (const auto& write : std::vector<std::function<void(Deadlines&)>>{
-           [&](Deadlines& all) {
-             all.arm(std::vector{timer, later});
-           },
+           [&](Deadlines& all) { all.arm(std::vector{timer, later}); },
            [&](Deadlines& all) { EXPECT_TRUE(all.put_off(timer)); },
-           [&](Deadlines& all) {
-             all.change(std::vector{TimerChange{"Late", "a", "", "", timer.due_at}});
-           },
+           [&](Deadlines& all) { all.change(std::vector{TimerChange{"Late", "a", "", "", timer.due_at}}); },
            [&](Deadlines& all) { EXPECT_EQ(all.hurry("saga", "Late", timer.due_at, 0).size(), 1U); }}) {
     commit([&](Transaction& transaction) { write(transaction.deadlines()); });
     EXPECT_THAT(store_->outlook().next_timer, or_expired(timer.due_at));

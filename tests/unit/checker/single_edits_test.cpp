@@ -344,10 +344,7 @@ std::vector<Edit> further_edits() {
                 !at.event.fields.empty() && change(at.step.key, at.event.fields.back().name);
        }},
       {"inferred key", [](At at) { return !at.step.key.empty() && flip(at.step.key_is_inferred); }},
-      {"bounded",
-       [](At at) {
-         return !std::exchange(at.step.bound, contract::Bound{"new", 3, "", {}});
-       }},
+      {"bounded", [](At at) { return !std::exchange(at.step.bound, contract::Bound{"new", 3, "", {}}); }},
       {"gathers", [](At at) { return at.step.start == Start::all_of && change(at.step.gathers, at.step.triggers); }},
       {"sets a value", [](At at) { return change(at.step.write, v1::ABSOLUTE); }},
       {"needs", [](At at) { return !at.event.fields.empty() && add(at.step.needs, at.event.fields.back().name); }},

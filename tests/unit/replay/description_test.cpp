@@ -118,12 +118,9 @@ TEST(DescribedEffects, AreCutAtTheirLimits) {
 
 TEST(DescribedEffects, ShowAnAnswerAsAMessageOnlyIfItIsNoPlainText) {
   const std::map<std::string, std::string> answers{{"hi", "hi"},  // each of these four is a valid message too
-                                                   {"h ", "h "},
-                                                   {"h\th\nh\r", "h\th\nh\r"},
-                                                   {"h\37", "13: 31"},
-                                                   {"h\33", "13: 27"},
-                                                   {"h\200\1", "13: 128"},
-                                                   {"\n\t{not json", "1: \"{not json\""},
+                                                   {"h ", "h "},           {"h\th\nh\r", "h\th\nh\r"},
+                                                   {"h\37", "13: 31"},     {"h\33", "13: 27"},
+                                                   {"h\200\1", "13: 128"}, {"\n\t{not json", "1: \"{not json\""},
                                                    {"\7\377", "\7?"}};
   for (const auto& [answer, shown] : answers) {
     auto record = parsed<StepRecord>("effect { function: 'outside' row { cell {} } }");
@@ -136,7 +133,8 @@ TEST(DescribedEffects, ShowAnAnswerAsAMessageOnlyIfItIsNoPlainText) {
 }
 
 TEST(DescribedEffects, HaveAKindAndBoundedValues) {
-  auto record = parsed<StepRecord>(R"(effect { function: 'sql' argument: 'UPDATE a SET b = 1' } effect { function: 'sql' }
+  auto record =
+      parsed<StepRecord>(R"(effect { function: 'sql' argument: 'UPDATE a SET b = 1' } effect { function: 'sql' }
       effect { function: 'hold' } effect { function: 'add' } effect { function: 'release' } effect { function: 'settle' }
       effect { function: 'deadline' } effect { function: 'timer' } effect { function: 'cancel_timer' }
       effect { function: 'calls' argument: 'Charge' row {} row {} } effect { function: 'idempotency_key' answer: 'k' })");

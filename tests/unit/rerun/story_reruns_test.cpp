@@ -157,8 +157,8 @@ TEST(StoryReruns, CannotTellTheEndingIfATimerIsDueAtAnotherTime) {
   auto moved = returned;
   for (auto& record : *moved.saga.mutable_header()->mutable_step_record())
     if (record.step() == "Remind")
-      *record.add_effect() = parsed<quadrille::control::v1::Effect>(
-          "function: 'move_timer' argument: 'WriteOff' argument: '7200000 ms'");
+      *record.add_effect() =
+          parsed<quadrille::control::v1::Effect>("function: 'move_timer' argument: 'WriteOff' argument: '7200000 ms'");
   EXPECT_THAT(ending_of(moved, moved.rerun()), cannot_tell("loans.Remind changes when WriteOff is due"));
 
   auto had_less_time = expired;

@@ -63,7 +63,8 @@ class EndingPredictor {
     // The rerun has gone on from the recorded events of such a step, so it does not show what follows.
     if (const auto thrower = std::ranges::find_if(runs_, &ReportedRun::surely_throws_anew); thrower != runs_.end())
       return thrower->as_failure(before.name);
-    for (const auto& doubt : {unknown_result(), missing_program(rerun_participants), unchecked_effect(), retimed_timer()})
+    for (const auto& doubt :
+         {unknown_result(), missing_program(rerun_participants), unchecked_effect(), retimed_timer()})
       if (!doubt.empty()) return {Kind::cannot_tell, before.name, "", doubt};
 
     const auto now = keeps_its_course() ? before : ending_of(predicted_);
