@@ -20,10 +20,11 @@ bool is_run_by(const StepRun& run, contract::Start start) {
   return run.declared != nullptr && run.declared->start == start;
 }
 
-/// The step has failed and recorded no event. A timeout may have ended its attempts since.
+/// Every attempt of the step has failed. A timeout may have ended its attempts since.
 bool has_only_failed(const StepRun& run) {
   const auto is_stuck = [](const Event& event) { return payload_as<v1::StepStuck>(event).has_value(); };
-  return run.events.empty() && (!run.failures.empty() || std::ranges::any_of(run.supervision, is_stuck));
+  if (!run.events.empty() || run.record != nullptr) return false;
+  return !run.failures.empty() || std::ranges::any_of(run.supervision, is_stuck);
 }
 
 bool has_chosen_its_event(const StepRun& run) {
@@ -71,8 +72,7 @@ DecidingSteps last_choices(const std::vector<StepRun>& runs) {
 }
 
 DecidingSteps deciding_steps(const std::vector<StepRun>& runs, const history::Standing& saga) {
-  const auto failing =
-      std::ranges::find_if(runs, [](const StepRun& run) { return has_only_failed(run) && run.record == nullptr; });
+  const auto failing = std::ranges::find_if(runs, has_only_failed);
   if (failing != runs.end() && !is_over(saga.state)) return {&*failing};
   if (saga.saga.empty()) return {};
   if (saga.undoing && saga.cancellation) return cause_of_cancellation(runs, *saga.cancellation);
@@ -81,7 +81,7 @@ DecidingSteps deciding_steps(const std::vector<StepRun>& runs, const history::St
 
 /// The attempt that explains the step: the one that has succeeded, or else the last that has failed.
 const control::v1::StepRecord* telling_record(const StepRun& run) {
-  return run.events.empty() && !run.failures.empty() ? run.failures.back() : run.record;
+  return has_only_failed(run) && !run.failures.empty() ? run.failures.back() : run.record;
 }
 
 std::string deciding_step_text(const StepRun& run, const nlohmann::ordered_json& saga) {
@@ -91,6 +91,7 @@ std::string deciding_step_text(const StepRun& run, const nlohmann::ordered_json&
   });
   if (described == steps.end()) return {};  // the middle of a very long saga is not described
   auto step = *described;
+  if (run.record != nullptr) step["attempts"].clear();  // the failed ones have decided nothing
   if (const auto* record = telling_record(run))
     step["effects"] = saga["revealed"].get<bool>() ? effects_json(*record) : masked_effects_json(*record);
   return decision_text(step) + "\n";

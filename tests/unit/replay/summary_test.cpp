@@ -226,5 +226,23 @@ TEST_F(CardDiagnosis, PassesOverAStepThatHasFailedAndThenEmittedNothing) {
   EXPECT_THAT(diagnosis(), HasSubstr("Deciding step: payment.Charge"));
 }
 
+TEST_F(CardDiagnosis, DoesNotBlameAFailureThatARetryHasOvercome) {
+  record("OrderPlaced", {});
+  const auto attempt = [&](const std::string& statement) -> auto& {
+    auto& record = add_record("shipping", "Abandon", 0);
+    record.add_effect()->set_function("sql");
+    record.mutable_effect(0)->add_argument(statement);
+    return record;
+  };
+  attempt("SELECT first").set_error("busy");
+  attempt("SELECT second");
+  EXPECT_THAT(diagnosis(), ::testing::AllOf(HasSubstr("Deciding step: shipping.Abandon"), HasSubstr("SELECT second"),
+                                            HasSubstr("emitted no event"), Not(HasSubstr("failed"))));
+  record("PaymentPending", 0);
+  record("OrderExpired", 0);
+  record("ShipmentRefused", 2);
+  EXPECT_THAT(diagnosis(), HasSubstr("Deciding step: payment.Charge")) << "the timeout has waited for the payment";
+}
+
 }  // namespace
 }  // namespace quadrille
