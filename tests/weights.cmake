@@ -37,6 +37,13 @@ set(full
   FollowedHints
   # These explore hundreds of runs.
   PendingCharge.ANoticeWaitsForAWithdrawal Card.IsChargedOnceAndRefundedUnderEveryPair
+  # These show what the explorers find in a user's steps, and each needs several explorations.
+  Explorer.ComparesTheProvider Explorer.AlsoRunsSteps CallExplorer.FindsKeysThat FakedProvider.TheExplorerFinds
+  CreditBesideAPendingPayment.IsRightOnly PendingExplorer.ReportsMistakes VendorForms.AWrongDescription
+  # These build inputs as large as the limits.
+  Fingerprint.ReachesTheEndOfALongChain Scale.AChainOfAHundredThousand InputLimits.ChainOf InputLimits.CoverageRecord
+  # It configures and builds a project.
+  ContractBuild.ImportsFromSeveralFolders
   # The first waits for a periodic count, and the second needs a validator that only --all installs.
   Notices.FullStorage Notices.TheirStepsGetNoOpenRoute)
 list(JOIN full "|" full)
