@@ -11,6 +11,16 @@ function(weigh slots cost)
   endif()
 endfunction()
 
+# shuffle(TEST...): starts these in a fixed, mixed order. Tests that wait for servers then run beside tests that compute.
+function(shuffle)
+  foreach(test IN LISTS ARGN)
+    string(MD5 hash "${test}")
+    string(REGEX REPLACE "[a-f]" "" digits ${hash})
+    set_tests_properties("${test}" PROPERTIES COST 1.${digits})
+  endforeach()
+endfunction()
+shuffle(${ports_test_TESTS} ${simulation_test_TESTS})
+
 # Compilers.
 weigh(3 200 "Released.*ProgramBuilds" "Installed.(Begins|IsEnough)" "Walkthrough.Finds" ToTest OldSystem)
 # Clusters and fault campaigns.
@@ -24,7 +34,9 @@ weigh(2 170 ".*KillNine" Kills Twins GracefulStop RealEffects RealDesigns FaultP
 # This one also starts an API server.
 weigh(3 170 DeploymentGuide.Kubernetes)
 # These take long, and would otherwise run alone at the end.
-weigh(1 160 ClockSetBack Explorer Each/HiresOnFailingPorts)
+weigh(1 160 ClockSetBack Explorer)
+# These mostly wait, as the examples do, so they start once the first fifth of the shuffled tests has.
+weigh(1 1.8 Each/HiresOnFailingPorts)
 
 # These tests of the quick programs get the label `full`, and run only with tools/test --all.
 set(full
@@ -37,6 +49,7 @@ set(full
   FollowedHints
   # These explore hundreds of runs.
   PendingCharge.ANoticeWaitsForAWithdrawal Card.IsChargedOnceAndRefundedUnderEveryPair
+  CallExplorer.FindsNoFaultAgainstAStrictProvider RandomChanges.OldAndNewInstances
   # These show what the explorers find in a user's steps, and each needs several explorations.
   Explorer.ComparesTheProvider Explorer.AlsoRunsSteps CallExplorer.FindsKeysThat FakedProvider.TheExplorerFinds
   CreditBesideAPendingPayment.IsRightOnly PendingExplorer.ReportsMistakes VendorForms.AWrongDescription

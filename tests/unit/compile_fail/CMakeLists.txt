@@ -75,8 +75,10 @@ string(REPEAT " error: .*" 6 more_than_one_each)
 set_tests_properties(CompileFail.unsound_designs PROPERTIES FAIL_REGULAR_EXPRESSION "${more_than_one_each}")
 compile_with(unfilled_data unsound_designs "nothing fills Basket.cents.*rename Buy.amount to cents" -DUNFILLED)
 
-# These concern the older classes and orchestration, and run only with tools/test --all.
-foreach(name missing_step undeclared_event missing_apply publish older_forms_warn_on_request older_forms_are_silent unfilled_data)
+# These concern the older classes, orchestration and rarer mistakes, and run only with tools/test --all.
+foreach(name missing_step undeclared_event missing_apply publish older_forms_warn_on_request older_forms_are_silent unfilled_data
+             no_step_in_object no_step_in_runtime no_step_in_test code_for_the_end other_code_without_kind undone_with_state
+             call_of_the_base unsound_designs)
   set_tests_properties(CompileFail.${name} PROPERTIES LABELS full)
 endforeach()
 
