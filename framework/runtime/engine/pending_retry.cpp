@@ -36,7 +36,7 @@ void put_off_message(JobRows& rows, const RetryPolicy& retry, WaitingMessage& me
                      const telemetry::Log& log) {
   failure.reason = job.shown(std::move(failure.reason));
   auto fields = job.about.log;
-  fields.saga = job.saga_id();
+  fields.saga = message.saga_id;
   if (fields.event.empty()) fields.event = message.message_id;
 
   const bool never_gives_up = is_retried_for_ever(job, failure);
