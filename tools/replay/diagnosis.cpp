@@ -20,10 +20,17 @@ bool is_run_by(const StepRun& run, contract::Start start) {
   return run.declared != nullptr && run.declared->start == start;
 }
 
-/// Every attempt of the step has failed. A timeout may have ended its attempts since.
-bool has_only_failed(const StepRun& run) {
+/// When a timer has cancelled the saga. TimePoint::max() if none has.
+TimePoint timed_out_at(const std::vector<Event>& events, const history::Standing& saga) {
+  if (!saga.undoing || !saga.cancellation || !saga.cancellation->by_timer) return TimePoint::max();
+  const auto event = std::ranges::find(events, saga.cancellation->event_id, &Event::id);
+  return event == events.end() ? TimePoint::max() : event->recorded_at;
+}
+
+/// Every attempt of the step before the timeout has failed. A later one may have found that nothing is left to do.
+bool has_only_failed(const StepRun& run, TimePoint timeout) {
   const auto is_stuck = [](const Event& event) { return payload_as<v1::StepStuck>(event).has_value(); };
-  if (!run.events.empty() || run.record != nullptr) return false;
+  if (!run.events.empty() || (run.record != nullptr && run.at < timeout)) return false;
   return !run.failures.empty() || std::ranges::any_of(run.supervision, is_stuck);
 }
 
@@ -49,12 +56,14 @@ DecidingSteps last_step_before(const std::vector<StepRun>& runs, const StepRun* 
   return last;
 }
 
-DecidingSteps cause_of_cancellation(const std::vector<StepRun>& runs, const history::Cancellation& cancellation) {
+DecidingSteps cause_of_cancellation(const std::vector<StepRun>& runs, const history::Cancellation& cancellation,
+                                    TimePoint timeout) {
   const auto* refusing = run_that_recorded(runs, cancellation.event_id);
   if (refusing == nullptr) return {};
   if (!cancellation.by_timer) return {refusing};
   // A timer only ends the wait. The step before it shows why the saga has waited.
-  if (const auto failed = std::ranges::find_if(runs, has_only_failed); failed != runs.end()) return {&*failed};
+  const auto kept_failing = [&](const StepRun& run) { return has_only_failed(run, timeout); };
+  if (const auto failed = std::ranges::find_if(runs, kept_failing); failed != runs.end()) return {&*failed};
   const auto* timer =
       is_run_by(*refusing, contract::Start::timer) ? refusing : run_that_recorded(runs, refusing->cause_id);
   return last_step_before(runs, timer != nullptr ? timer : refusing);
@@ -71,34 +80,35 @@ DecidingSteps last_choices(const std::vector<StepRun>& runs) {
   return steps;
 }
 
-DecidingSteps deciding_steps(const std::vector<StepRun>& runs, const history::Standing& saga) {
-  const auto failing = std::ranges::find_if(runs, has_only_failed);
+DecidingSteps deciding_steps(const std::vector<StepRun>& runs, const history::Standing& saga, TimePoint timeout) {
+  const auto failing =
+      std::ranges::find_if(runs, [](const StepRun& run) { return has_only_failed(run, TimePoint::max()); });
   if (failing != runs.end() && !is_over(saga.state)) return {&*failing};
   if (saga.saga.empty()) return {};
-  if (saga.undoing && saga.cancellation) return cause_of_cancellation(runs, *saga.cancellation);
+  if (saga.undoing && saga.cancellation) return cause_of_cancellation(runs, *saga.cancellation, timeout);
   return is_over(saga.state) ? last_choices(runs) : last_step_before(runs, nullptr);
 }
 
 /// The attempt that explains the step: the one that has succeeded, or else the last that has failed.
-const control::v1::StepRecord* telling_record(const StepRun& run) {
-  return has_only_failed(run) && !run.failures.empty() ? run.failures.back() : run.record;
+const control::v1::StepRecord* telling_record(const StepRun& run, TimePoint timeout) {
+  return has_only_failed(run, timeout) && !run.failures.empty() ? run.failures.back() : run.record;
 }
 
-std::string deciding_step_text(const StepRun& run, const nlohmann::ordered_json& saga) {
+std::string deciding_step_text(const StepRun& run, const nlohmann::ordered_json& saga, TimePoint timeout) {
   const auto& steps = saga["steps"];
   const auto described = std::find_if(steps.begin(), steps.end(), [&](const auto& step) {
     return step["participant"] == run.participant && step["step"] == run.step && step["at"] == to_rfc3339(run.at);
   });
   if (described == steps.end()) return {};  // the middle of a very long saga is not described
   auto step = *described;
-  if (run.record != nullptr) step["attempts"].clear();  // the failed ones have decided nothing
-  if (const auto* record = telling_record(run))
+  if (!has_only_failed(run, timeout)) step["attempts"].clear();  // the failed ones have decided nothing
+  if (const auto* record = telling_record(run, timeout))
     step["effects"] = saga["revealed"].get<bool>() ? effects_json(*record) : masked_effects_json(*record);
   return decision_text(step) + "\n";
 }
 
-bool has_masked_values(const StepRun& run) {
-  const auto* record = telling_record(run);
+bool has_masked_values(const StepRun& run, TimePoint timeout) {
+  const auto* record = telling_record(run, timeout);
   return record != nullptr && (record->has_command() || !record->effect().empty());
 }
 
@@ -116,11 +126,14 @@ std::string diagnosis(const casefile::v1::Case& one, const google::protobuf::Des
 
   const history::Declared declared(model);
   const auto parts = history::standings(&declared, events, now);
-  const auto deciding = deciding_steps(runs, history::leading_part(parts));
+  const auto& leading = history::leading_part(parts);
+  const auto timeout = timed_out_at(events, leading);
+  const auto deciding = deciding_steps(runs, leading, timeout);
   const auto saga = describe_saga(one, pool, model, {.personal = options.personal});
-  for (const auto* run : deciding) text += deciding_step_text(*run, saga);
-  const bool is_masked = !saga["revealed"].get<bool>() &&
-                         std::ranges::any_of(deciding, [](const StepRun* run) { return has_masked_values(*run); });
+  for (const auto* run : deciding) text += deciding_step_text(*run, saga, timeout);
+  const bool is_masked = !saga["revealed"].get<bool>() && std::ranges::any_of(deciding, [&](const StepRun* run) {
+    return has_masked_values(*run, timeout);
+  });
   return is_masked ? text + "Add --personal to see commands, parameters, rows and answers.\n\n" : text;
 }
 

@@ -244,5 +244,15 @@ TEST_F(CardDiagnosis, DoesNotBlameAFailureThatARetryHasOvercome) {
   EXPECT_THAT(diagnosis(), HasSubstr("Deciding step: payment.Charge")) << "the timeout has waited for the payment";
 }
 
+TEST_F(CardDiagnosis, BlamesAFailureThatHasLastedUntilTheTimeout) {
+  record("OrderPlaced", {});
+  record("PaymentCharged", 0);
+  add_record("shipping", "Ship", 1).set_error("no carrier");
+  record("OrderExpired", 0);
+  record("ShipmentRefused", 2);
+  add_record("shipping", "Ship", 1).set_time_us(events_.back().recorded_at.time_since_epoch().count() + 1);
+  EXPECT_THAT(diagnosis(), ::testing::ContainsRegex("Deciding step: shipping.Ship.*failed"));
+}
+
 }  // namespace
 }  // namespace quadrille
