@@ -227,7 +227,8 @@ class AsRecorded {
     const bool has_outcome = run.record != nullptr || run.is_new || !run.recorded_error.empty();
     if (item.recorded.empty() && !has_outcome) return take_silent(std::move(run), line);
     const auto at = time_of(item);
-    const auto did = attempt(run, expected, at, keeps_events_ && item.recorded.empty() ? Keep::if_silent : Keep::always);
+    const auto did =
+        attempt(run, expected, at, keeps_events_ && item.recorded.empty() ? Keep::if_silent : Keep::always);
     const bool may_wait = run.is_new && run.start == Run::EVENT;
     if (may_wait && did.later && waited_.insert(run.cause.id + line->step()).second) {
       lines_.erase(line);  // it may wait for another event
@@ -335,7 +336,7 @@ class AsRecorded {
     tables_.note_changed(*run.record);
     const EffectComparison lost(*run.record);
     for (auto& text : lost.differences(true)) line.add_difference(std::move(text));
-    line.set_retimed_timer(retimed_timer(plan_, lost, {}));
+    line.set_retimed_timer(retimed_timer(plan_, lost, {armed_timers_}));
   }
 
   void tell_not_run(const Item& item) {
@@ -429,8 +430,9 @@ class AsRecorded {
     if (did.error.empty())
       for (auto& text : difference(part_, recorded, did.said)) line.add_difference(std::move(text));
     describe_effects(did.watch, line);
+    armed_timers_.insert(did.armed_timers.begin(), did.armed_timers.end());
     if (did.watch.compares_effects)
-      line.set_retimed_timer(retimed_timer(plan_, did.watch.effects, did.armed_timers));
+      line.set_retimed_timer(retimed_timer(plan_, did.watch.effects, {armed_timers_, did.armed_timers}));
     else
       line.add_unchecked("holds, timers, SQL and outside calls, because the recording has no step record");
     line.set_verdict(verdict_of(did, line));
@@ -445,9 +447,9 @@ class AsRecorded {
             item.run->cause.key != change.key)
           return false;
         if (item.run->record == nullptr && item.recorded.empty()) return true;
-        const bool is_armed = std::ranges::count(appended_events_, item.run->heard.id, &Event::id) > 0 ||
-                              (std::ranges::count(events, item.run->heard.id, &Event::id) > 0 &&
-                               !did.armed_timers.contains(change.step));
+        const bool is_armed =
+            std::ranges::count(appended_events_, item.run->heard.id, &Event::id) > 0 ||
+            (std::ranges::count(events, item.run->heard.id, &Event::id) > 0 && !did.armed_timers.contains(change.step));
         if (!is_changed_run || change.due_at || !is_armed ||
             item.run->cause.traceparent.find(change.item) == std::string::npos)
           return false;
@@ -504,6 +506,7 @@ class AsRecorded {
   std::map<StreamName, std::uint64_t> appended_;
   std::vector<Event> appended_events_;
   std::set<std::string> waited_;
+  std::set<std::string> armed_timers_;  ///< by step
   /// The earlier attempts that threw NotYet.
   std::map<const control::v1::StepRecord*, const PlannedRun*> waits_;
   std::vector<Undecided> undecided_;

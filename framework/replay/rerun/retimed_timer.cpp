@@ -13,14 +13,14 @@ bool has_fired(const Plan& plan, const std::string& timer) {
 
 }  // namespace
 
-std::string retimed_timer(const Plan& plan, const EffectComparison& effects, const std::set<std::string>& armed) {
+std::string retimed_timer(const Plan& plan, const EffectComparison& effects, const ArmedTimers& armed) {
   for (const auto& effect : effects.unmatched()) {
     if (effect.argument().empty()) continue;
     const auto& timer = effect.argument(0);
-    if (effect.function() == "move_timer") return timer;
+    if (effect.function() == "move_timer" && armed.so_far.contains(timer)) return timer;
     const bool sets_delay = effect.function() == "timer" || effect.function() == "deadline";
     // A timer that has not fired in the recording is run at its new time.
-    if (sets_delay && armed.contains(timer) && has_fired(plan, timer)) return timer;
+    if (sets_delay && armed.by_this_run.contains(timer) && has_fired(plan, timer)) return timer;
   }
   return {};
 }

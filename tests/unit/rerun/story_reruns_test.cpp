@@ -149,23 +149,32 @@ TEST(StoryReruns, CannotTellTheEndingIfATimerIsDueAtAnotherTime) {
   };
   const auto& returned = named("returned");  // in time, after a reminder
   EXPECT_THAT(ending_if(returned, "Remind", [](Step& step) { step.move_timer("WriteOff", 1min); }),
-              cannot_tell("loans.Remind changes when WriteOff is due"));
+              cannot_tell("loans.Remind gives the timer WriteOff another time"));
   const auto& expired = named("not booked");
   EXPECT_THAT(ending_if(expired, "Open", [](Step& step) { step.deadline("Expire", 9h); }),
-              cannot_tell("checkout.Open changes when Expire is due"));
+              cannot_tell("checkout.Open gives the timer Expire another time"));
 
   auto moved = returned;
   for (auto& record : *moved.saga.mutable_header()->mutable_step_record())
     if (record.step() == "Remind")
       *record.add_effect() =
           parsed<quadrille::control::v1::Effect>("function: 'move_timer' argument: 'WriteOff' argument: '7200000 ms'");
-  EXPECT_THAT(ending_of(moved, moved.rerun()), cannot_tell("loans.Remind changes when WriteOff is due"));
+  EXPECT_THAT(ending_of(moved, moved.rerun()), cannot_tell("loans.Remind gives the timer WriteOff another time"));
 
   auto had_less_time = expired;
   for (auto& record : *had_less_time.saga.mutable_header()->mutable_step_record())
     for (auto& effect : *record.mutable_effect())
       if (effect.function() == "timer" && effect.argument(0) == "Expire") effect.set_argument(1, "5 ms");
-  EXPECT_THAT(ending_of(had_less_time, had_less_time.rerun()), cannot_tell("checkout.Open changes when Expire is due"));
+  EXPECT_THAT(ending_of(had_less_time, had_less_time.rerun()),
+              cannot_tell("checkout.Open gives the timer Expire another time"));
+
+  auto never_armed = expired;
+  for (auto& record : *never_armed.saga.mutable_header()->mutable_step_record())
+    if (record.step() == "Expire")
+      *record.add_effect() =
+          parsed<quadrille::control::v1::Effect>("function: 'move_timer' argument: ['Expire', '5 ms']");
+  EXPECT_THAT(ending_of(never_armed, never_armed.rerun(silencing("Open"))),
+              ::testing::StartsWith("CANCELLED -> RUNNING"));
 
   // A timer without a recorded run is run at its new time.
   const auto& booked = named("booked");

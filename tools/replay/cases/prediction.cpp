@@ -166,7 +166,8 @@ class EndingPredictor {
   [[nodiscard]] std::string retimed_timer() const {
     for (const auto& one : runs_)
       if (!one.run.retimed_timer().empty())
-        return one.name() + " changes when " + one.run.retimed_timer() + " is due; `case vary` runs it at that time";
+        return one.name() + " gives the timer " + one.run.retimed_timer() +
+               " another time; try `quadrille case vary KEY`";
     return {};
   }
 
