@@ -20,13 +20,6 @@ bool is_run_by(const StepRun& run, contract::Start start) {
   return run.declared != nullptr && run.declared->start == start;
 }
 
-/// When a timer has cancelled the saga. TimePoint::max() if none has.
-TimePoint timed_out_at(const std::vector<Event>& events, const history::Standing& saga) {
-  if (!saga.undoing || !saga.cancellation || !saga.cancellation->by_timer) return TimePoint::max();
-  const auto event = std::ranges::find(events, saga.cancellation->event_id, &Event::id);
-  return event == events.end() ? TimePoint::max() : event->recorded_at;
-}
-
 /// Every attempt of the step before the timeout has failed. A later one may have found that nothing is left to do.
 bool has_only_failed(const StepRun& run, TimePoint timeout) {
   const auto is_stuck = [](const Event& event) { return payload_as<v1::StepStuck>(event).has_value(); };
@@ -44,6 +37,20 @@ const StepRun* run_that_recorded(const std::vector<StepRun>& runs, const std::st
   const auto found = std::ranges::find_if(
       runs, [&](const StepRun& run) { return std::ranges::count(run.events, event_id, &Event::id) > 0; });
   return found == runs.end() ? nullptr : &*found;
+}
+
+/// The run of the timer that has led to a refusal, or the refusing run if the case lacks that.
+const StepRun& timer_behind(const std::vector<StepRun>& runs, const StepRun& refusing) {
+  const auto* timer =
+      is_run_by(refusing, contract::Start::timer) ? nullptr : run_that_recorded(runs, refusing.cause_id);
+  return timer != nullptr ? *timer : refusing;
+}
+
+/// When the timer has run that has cancelled the saga. TimePoint::max() if none has.
+TimePoint timed_out_at(const std::vector<StepRun>& runs, const history::Standing& saga) {
+  if (!saga.undoing || !saga.cancellation || !saga.cancellation->by_timer) return TimePoint::max();
+  const auto* refusing = run_that_recorded(runs, saga.cancellation->event_id);
+  return refusing == nullptr ? TimePoint::max() : timer_behind(runs, *refusing).at;
 }
 
 /// The last run before `end` that is more than an operator's action.
@@ -64,9 +71,7 @@ DecidingSteps cause_of_cancellation(const std::vector<StepRun>& runs, const hist
   // A timer only ends the wait. The step before it shows why the saga has waited.
   const auto kept_failing = [&](const StepRun& run) { return has_only_failed(run, timeout); };
   if (const auto failed = std::ranges::find_if(runs, kept_failing); failed != runs.end()) return {&*failed};
-  const auto* timer =
-      is_run_by(*refusing, contract::Start::timer) ? refusing : run_that_recorded(runs, refusing->cause_id);
-  return last_step_before(runs, timer != nullptr ? timer : refusing);
+  return last_step_before(runs, &timer_behind(runs, *refusing));
 }
 
 /// Any step that could have refused has decided that a saga completes.
@@ -127,7 +132,7 @@ std::string diagnosis(const casefile::v1::Case& one, const google::protobuf::Des
   const history::Declared declared(model);
   const auto parts = history::standings(&declared, events, now);
   const auto& leading = history::leading_part(parts);
-  const auto timeout = timed_out_at(events, leading);
+  const auto timeout = timed_out_at(runs, leading);
   const auto deciding = deciding_steps(runs, leading, timeout);
   const auto saga = describe_saga(one, pool, model, {.personal = options.personal});
   for (const auto* run : deciding) text += deciding_step_text(*run, saga, timeout);

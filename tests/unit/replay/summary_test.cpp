@@ -249,8 +249,8 @@ TEST_F(CardDiagnosis, BlamesAFailureThatHasLastedUntilTheTimeout) {
   record("PaymentCharged", 0);
   add_record("shipping", "Ship", 1).set_error("no carrier");
   record("OrderExpired", 0);
+  add_record("shipping", "Ship", 1);  // in the transaction that then records the refusal
   record("ShipmentRefused", 2);
-  add_record("shipping", "Ship", 1).set_time_us(events_.back().recorded_at.time_since_epoch().count() + 1);
   EXPECT_THAT(diagnosis(), ::testing::ContainsRegex("Deciding step: shipping.Ship.*failed"));
 }
 
