@@ -36,7 +36,7 @@ weigh(3 170 DeploymentGuide.Kubernetes)
 # These take long, and would otherwise run alone at the end.
 weigh(1 160 ClockSetBack Explorer)
 # These mostly wait, as the examples do, so they start once the first fifth of the shuffled tests has.
-weigh(1 1.8 Each/HiresOnFailingPorts)
+weigh(1 1.8 Each/HiresOnFailingPorts BillingOnFailingPorts)
 
 # These tests of the quick programs get the label `full`, and run only with tools/test --all.
 set(full
