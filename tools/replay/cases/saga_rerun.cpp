@@ -45,19 +45,26 @@ std::optional<std::string> cause_of(const casefile::v1::Case& saga, const std::s
   return std::nullopt;
 }
 
+/// Whether the next steps get the events that the run really returns now.
+bool passes_on_its_result(const casefile::v1::Report& report, const casefile::v1::Run& run) {
+  if (run.stopped() || run.verdict() == casefile::v1::NEW_ERROR) return false;  // its recorded events stand in
+  if (!run.assumed().empty()) return false;                                     // its events rest on a guess
+  // A program of an earlier release reports no key, and cannot hand a changed event to the next step.
+  const bool carries_changes = !report.key().empty();
+  return carries_changes || run.verdict() != casefile::v1::DIFFERENT;
+}
+
 /// By event id: why the recorded event may not be what its step would return now.
 std::map<std::string, std::string> doubtful_events(const SagaRerun& rerun) {
   std::set<std::string> carriers;
   std::set<std::pair<std::string, std::string>> without_result;  // participant and cause
   for (const auto& [program, report] : rerun.reports) {
     if (!report.key().empty() && report.could_not().empty()) carriers.insert(report.participant());
-    for (const auto& run : report.run())
-      // Such a run has given no events, has rested on an assumption, or has changed events that its program cannot
-      // carry on to the next step.
-      if (run.stopped() || !run.assumed().empty() || run.verdict() == casefile::v1::NEW_ERROR ||
-          (report.key().empty() && run.verdict() == casefile::v1::DIFFERENT))
-        if (const auto cause = cause_of(rerun.saga, report.participant(), run))
-          without_result.emplace(report.participant(), *cause);
+    for (const auto& run : report.run()) {
+      if (passes_on_its_result(report, run)) continue;
+      if (const auto cause = cause_of(rerun.saga, report.participant(), run))
+        without_result.emplace(report.participant(), *cause);
+    }
   }
   std::map<std::string, std::string> doubts;
   const auto& carried = rerun.saga.header().carried_event();
