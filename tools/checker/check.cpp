@@ -36,8 +36,7 @@ std::vector<Finding> apply_rules(const Graph& graph, const std::vector<SagaView>
                           check_starved_joins})
     rule(context);
   if (types != nullptr)
-    for (const auto rule : {check_references, check_saga_data, check_keys, check_reminders})
-      rule(context.in_edition(1), *types);
+    for (const auto rule : {check_references, check_saga_data, check_keys, check_reminders}) rule(context, *types);
   std::ranges::stable_sort(findings, {}, [](const Finding& finding) {
     return std::tie(finding.location.file, finding.location.line, finding.location.column, finding.code,
                     finding.message);

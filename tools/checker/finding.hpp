@@ -26,7 +26,6 @@ struct Finding {
   std::vector<std::string> about;  ///< full names of what takes part: steps (payment.Authorize), events, fields
   std::string saga;                ///< empty where it is not about one saga
   std::string suppressed = {};     ///< why it does not count: waived, or known; empty where it does
-  unsigned edition = 0;            ///< a policy of an earlier edition makes it a note
 };
 
 /// The code of what cannot be read. No other rule looks at contracts that have it, so nothing may excuse it.

@@ -141,8 +141,6 @@ Policy::Policy(const std::filesystem::path& file) : content_(std::make_unique<Co
 }
 
 void Policy::apply(std::vector<Finding>& findings, year_month_day today) const {
-  for (auto& finding : findings)
-    if (finding.edition > content_->policy.edition()) finding.severity = Severity::note;
   apply_rules(content_->policy, findings);
   std::vector<Finding> about_waivers;
   for (int i = 0; i < content_->policy.waiver_size(); ++i) {

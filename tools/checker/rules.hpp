@@ -18,11 +18,6 @@ struct Context {
   const Graph& graph;
   const std::vector<SagaFlow>& sagas;
   std::vector<Finding>& findings;
-  unsigned edition = 0;
-
-  /// For a rule that can report a correct contract which an earlier release has accepted. A release with such rules
-  /// takes the next edition, and names it in the policy of new projects.
-  [[nodiscard]] Context in_edition(unsigned number) const { return {graph, sagas, findings, number}; }
 
   using Nodes = std::vector<Graph::Node>;
   /// About nodes of the graph; its place is that of the first.
@@ -31,7 +26,7 @@ struct Context {
     std::vector<std::string> names;
     for (const auto node : about) names.push_back(graph.full_name(node));
     findings.push_back({code, severity, graph.location(about.front()), std::move(message), std::move(hint),
-                        std::move(witness), std::move(names), saga, "", edition});
+                        std::move(witness), std::move(names), saga});
   }
 };
 

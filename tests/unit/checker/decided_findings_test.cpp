@@ -34,19 +34,19 @@ class DecidedFindings : public InputFiles {
        {"p.A"},
        "x"},
       {"QDR110", Severity::warning, {"/else/where#.proto"}, "second", "two", {}, {"p.A", "p.B"}, "y"},
-      {"QDR111", Severity::error, {}, "third", "three", {}, {"p.B"}, "x", "", 1}};
+      {"QDR111", Severity::error, {}, "third", "three", {}, {"p.B"}, "x"}};
 };
 
 TEST_F(DecidedFindings, FollowOnlyTheRulesAndWaiversThatNameThem) {
   const auto waiver = [](const std::string& fields, const std::string& day = "2027-03-31") {
-    return "edition: 1\nwaiver { reason: 'r' owner: 'o' expires: '" + day + "' " + fields + " }";
+    return "\nwaiver { reason: 'r' owner: 'o' expires: '" + day + "' " + fields + " }";
   };
   for (const auto& [policy, expected] :
-       Replacements{{"", "nwn"},
-                    {"edition: 1", "nwe"},
+       Replacements{{"", "nwe"},
+                    {"edition: 2", "nwe"},
                     {"rule { code: 'QDR111' severity: WARNING }", "nww"},
-                    {"rule { code: 'QDR110' severity: ERROR } rule { code: 'QDR110' severity: NOTE saga: 'y' }", "enn"},
-                    {"rule { code: 'QDR110' severity: OFF saga: 'x' }", "wn"},
+                    {"rule { code: 'QDR110' severity: ERROR } rule { code: 'QDR110' severity: NOTE saga: 'y' }", "ene"},
+                    {"rule { code: 'QDR110' severity: OFF saga: 'x' }", "we"},
                     {waiver("code: 'QDR110'"), "--e"},
                     {waiver("code: 'QDR110' saga: 'x'"), "-we"},
                     {waiver("code: 'QDR110' about: 'p.B'"), "n-e"},

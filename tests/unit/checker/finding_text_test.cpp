@@ -12,14 +12,14 @@ namespace {
 
 std::string one_line(const Finding& finding) {
   auto text = finding.code + " " + name_of(finding.severity) + " in line " + std::to_string(finding.location.line) +
-              ", edition " + std::to_string(finding.edition) + " [" + finding.saga + "]";
+              " [" + finding.saga + "]";
   for (const auto& name : finding.about) text += " " + name;
   text += ": " + finding.message + " | " + finding.hint;
   for (const auto& station : finding.witness) text += " > " + station.label;
   return text + "\n";
 }
 
-// Baselines and waivers depend on what a finding is about, and a policy on its edition and severity.
+// Baselines and waivers depend on what a finding is about, and a policy on its severity.
 TEST(FindingText, OfEachFaultyExampleHasItsPlaceSubjectsRepairAndPath) {
   std::map<std::string, std::filesystem::path> examples;
   for (const auto* folder : {"rule-examples", "rule-cases"})

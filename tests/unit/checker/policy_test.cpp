@@ -66,7 +66,7 @@ TEST(Policy, AWaiverHoldsOnItsLastDayAndNotAfter) {
 }
 
 TEST(Policy, AWaiverThatSuppressesNothingIsANoteAlsoAfterItsLastDay) {
-  const std::string until = R"(edition: 1 waiver { code: "QDR172" reason: "r" owner: "o" expires: ")";
+  const std::string until = R"(waiver { code: "QDR172" reason: "r" owner: "o" expires: ")";
   EXPECT_THAT(after(until + "2027-01-01\" }", {}), ElementsAre("QDR002 note"));
   EXPECT_THAT(after(until + "2026-11-30\" }", {}), ElementsAre("QDR002 note"));
 }

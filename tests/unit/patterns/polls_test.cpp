@@ -174,7 +174,7 @@ TEST_F(Poll, GoesOnAsBeforeIfItsTimerNamesTheStep) {
   edit("armed_by: 'Busy'", "armed_by: 'Ask'");
   EXPECT_THAT(complaints(), ::testing::AllOf(HasSubstr("QDR145"), HasSubstr("armed_by: \"Busy\"")));
   const auto findings = checker::check(*contracts_);
-  EXPECT_EQ(std::ranges::find(findings, "QDR145", &checker::Finding::code)->edition, 2U);
+  EXPECT_EQ(std::ranges::find(findings, "QDR145", &checker::Finding::code)->severity, checker::Severity::warning);
   start({{"Ask", {"ready"}}});
   world_.advance(15s);
   EXPECT_EQ(std::ranges::count(events(), "Ready"), 2);
@@ -392,7 +392,7 @@ TEST_F(WrittenSaga, AnEarlyRefusalDoesNotHideACompensationThatTheEndOvertakes) {
   const auto findings = checker::check(*contracts_);
   const auto found = std::ranges::find(findings, "QDR112", &checker::Finding::code);
   ASSERT_NE(found, findings.end());
-  EXPECT_EQ(found->edition, 2U);
+  EXPECT_EQ(found->severity, checker::Severity::warning);
   edit("Release(Rejected)", "Release(Closed)");
   EXPECT_EQ(complaints(), "");
 

@@ -55,7 +55,7 @@ TEST(ShortForm, MistakesAreReportedWithLineAndFix) {
   }
 }
 
-TEST(ShortForm, AStarvedJoinIsAWarningOnlyFromEdition2) {
+TEST(ShortForm, AStarvedJoinIsAWarningUnderEveryPolicy) {
   auto text = content(root() / "services/purchase/purchase.proto");
   for (const auto& [before, after] : std::map<std::string, std::string>{
            {"oneof cause { PaymentDeclined declined = 1; PaymentRefunded refunded = 2; }",
@@ -64,10 +64,10 @@ TEST(ShortForm, AStarvedJoinIsAWarningOnlyFromEdition2) {
     text.replace(text.find(before), before.size(), after);
   const embedded::TemporaryFolder folder;
   std::ofstream(folder.path() / "purchase.proto") << text;
-  for (const int edition : {1, 2}) {
-    std::ofstream(folder.path() / "quadrille-policy.textproto") << "edition: " << edition;
+  for (const auto* policy : {"", "edition: 1"}) {
+    std::ofstream(folder.path() / "quadrille-policy.textproto") << policy;
     const auto answer = run({binaries() / "quadrille", "check", "--strict", folder.path()});
-    EXPECT_EQ(answer.exit_code, edition == 2 ? 1 : 0);
+    EXPECT_EQ(answer.exit_code, 1);
     EXPECT_THAT(answer.output, ::testing::HasSubstr("QDR113: order.Cancel waits for PaymentDeclined"));
   }
 }
@@ -129,7 +129,6 @@ TEST(Hints, LeadToASoundDesign) {
        "message Dropped { string booking_id = 1; } message Cause { oneof of { SoldOut sold = 1; SeatsFreed freed = 2; "
        "} }"}};
   const embedded::TemporaryFolder folder;
-  std::ofstream(folder.path() / "quadrille-policy.textproto") << "edition: 1";
   for (const auto& [file, edits] : walks) {
     auto text = content(root() / "services" / file) + (further.contains(file) ? further.at(file) : "");
     for (const auto& [before, after, report] : edits) {

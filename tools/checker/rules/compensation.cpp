@@ -228,7 +228,7 @@ void check_compensation(const Context& context) {
   cancelled_without_a_failure(context);
   may_not_fail(context);
   compensation_that_may_overtake(context);
-  check_enforcement(context.in_edition(1));
+  check_enforcement(context);
   compensation_nobody_triggers(context);
 }
 

@@ -206,7 +206,7 @@ void check_cycles(const Context& context) {
   conversation(context);
   cycle_of_compensations(context);
   bound_that_bounds_nothing(context);
-  inner_loop_in_another_file(context.in_edition(1));
+  inner_loop_in_another_file(context);
   check_polls(context);
 }
 

@@ -224,7 +224,7 @@ void check_starved_joins(const Context& context) {
       if (step.start != contract::Start::all_of || graph.conducts(node)) continue;
       // The ways through a saga with an error say little until that is repaired.
       if (!step.gathers.empty() || has_error_in(context, saga)) continue;
-      join_that_a_result_starves(context.in_edition(2), saga, node);
+      join_that_a_result_starves(context, saga, node);
     }
   }
 }

@@ -317,7 +317,7 @@ void check_late_steps(const Context& context) {
       if (graph.step(node).kind != v1::COMPENSATION) continue;
       for (const auto rival : saga.steps())
         if (graph.step(rival).is_rival_of(graph.step(node)))
-          compensation_that_loses(context.in_edition(1), saga, node, rival);
+          compensation_that_loses(context, saga, node, rival);
     }
   const std::set<std::string> specific{"QDR128", "QDR163", "QDR165", "QDR166"};
   std::set<std::string> broken;
@@ -332,9 +332,9 @@ void check_late_steps(const Context& context) {
       continue;
     for (const auto node : saga.steps()) {
       if (!has_effect(graph.step(node))) continue;
-      const bool has_warned = effect_beside_an_end(context.in_edition(1), saga, node, reported);
+      const bool has_warned = effect_beside_an_end(context, saga, node, reported);
       if (!has_warned && !reported.contains(graph.full_name(node)))
-        compensation_beside_an_end(context.in_edition(2), saga, node);
+        compensation_beside_an_end(context, saga, node);
     }
   }
 }

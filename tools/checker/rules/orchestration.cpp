@@ -21,7 +21,6 @@ void add(const Context& context, const std::string& code, const contract::Locati
                               {},
                               {participant + (step.empty() ? "" : "." + step)},
                               ""});
-  context.findings.back().edition = context.edition;
 }
 
 /// QDR135, QDR136, QDR137, QDR138
@@ -122,12 +121,10 @@ void answered_otherwise(const Context& context, const contract::Participant& con
     for (auto& event : handler->emits()) emitted.insert(std::move(event));
   }
   for (const auto* waiting : replying) {
-    const bool is_handler = std::ranges::count(handlers, waiting) > 0;
     if (waiting->continues.empty() || waiting->finishes == taker->name) continue;
-    // Earlier releases overlooked the wait of a step that can also give each reply at once.
-    reply_after_a_wait(is_handler ? context : context.in_edition(1), conductor, step, *waiting);
+    reply_after_a_wait(context, conductor, step, *waiting);
     if (waiting->start == contract::Start::command && waiting->finishes.empty() && !follows_pivot)
-      wait_that_never_closes(context.in_edition(1), conductor, step, *taker, *waiting);
+      wait_that_never_closes(context, conductor, step, *taker, *waiting);
   }
   if (const auto* finisher = contract::finisher_of(*commanded, *taker)) reply_after_a_wait(context, conductor, step, *finisher);
   for (const auto& reply : replies)
@@ -136,9 +133,9 @@ void answered_otherwise(const Context& context, const contract::Participant& con
           "let the rpc return what the step of " + step.participant + " returns", conductor.name, step.name);
   for (const auto& name : emitted)
     if (const auto& event = context.graph.model().events.at(name); event.failure && context.graph.next(context.graph.event_node(name)).empty())
-      add(context.in_edition(1), "QDR139", step.location, step.name + " does not take " + event.short_name + " as a reply, and would wait for its timeout",
+      add(context, "QDR139", step.location, step.name + " does not take " + event.short_name + " as a reply, and would wait for its timeout",
           "add or_fails: \"" + event.short_name + "\" to " + step.name, conductor.name, step.name, Severity::warning);
-  unmarked_refusal(context.in_edition(1), conductor, step);
+  unmarked_refusal(context, conductor, step);
 }
 
 }  // namespace
@@ -160,7 +157,7 @@ void check_saga_data(const Context& context, const google::protobuf::DescriptorP
       if (const auto& path = participant.location.file; path.ends_with(service->file()->name()))
         fault.location.file.insert(0, path, 0, path.size() - service->file()->name().size());
       const auto severity = expects_code ? Severity::note : Severity::warning;
-      context.findings.push_back({"QDR185", severity, fault.location, fault.what, fault.repair, {}, {field}, "", "", context.edition});
+      context.findings.push_back({"QDR185", severity, fault.location, fault.what, fault.repair, {}, {field}, ""});
     }
   }
 }

@@ -85,7 +85,7 @@ void check_polls(const Context& context) {
     for (const auto timer : saga.steps()) {
       const auto poll = runaway_poll(saga, timer);
       if (!poll) continue;
-      context.in_edition(2).add("QDR145", Severity::warning, {timer, poll->step, poll->result},
+      context.add("QDR145", Severity::warning, {timer, poll->step, poll->result},
                                 graph.label(poll->result) + " also arms " + graph.label(timer) + ", so " +
                                     graph.label(poll->step) + " and what follows it run again after that result",
                                 repair_of(graph, *poll, timer), {}, saga.saga().name);

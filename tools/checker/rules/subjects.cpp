@@ -204,7 +204,7 @@ void check_subjects(const Context& context) {
   placeholder_that_breaks_the_subject(context);
   kept_by_no_stream_or_by_two(context);
   filter_that_hears_more(context, index);
-  filters_that_miss_a_copy(context.in_edition(1));
+  filters_that_miss_a_copy(context);
   filters_that_overlap(context);
 }
 

@@ -198,18 +198,18 @@ void check_waits(const Context& context) {
   if (context.sagas.empty()) return;
   for (const auto node : graph.all_steps())
     if (contract::is_outside_sagas(graph.model(), graph.step(node)) && runs_here(graph, node))
-      command_outside_its_saga(context.in_edition(1), node);
+      command_outside_its_saga(context, node);
   for (const auto node : graph.all_steps())
     if (graph.step(node).start == contract::Start::command && runs_here(graph, node))
-      command_with_another_key(context.in_edition(1), node);
+      command_with_another_key(context, node);
   for (const auto& saga : context.sagas)
     for (const auto node : saga.steps()) {
       if (!runs_here(graph, node) || graph.conducts(node)) continue;
       reply_outside_its_saga(context, saga, node);
       if (!graph.step(node).finishes.empty()) notice_of_any_try(context, saga, node);
-      failure_that_strands(context.in_edition(1), saga, node);
-      if (!graph.step(node).continues.empty()) success_that_keeps_waiting(context.in_edition(1), saga, node);
-      if (graph.step(node).timeout) timer_after_completion(context.in_edition(1), saga, node);
+      failure_that_strands(context, saga, node);
+      if (!graph.step(node).continues.empty()) success_that_keeps_waiting(context, saga, node);
+      if (graph.step(node).timeout) timer_after_completion(context, saga, node);
     }
 }
 
