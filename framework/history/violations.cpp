@@ -292,7 +292,7 @@ class Inspection {
     if (rules.ends_loop(step, ruling, graph_.event(source.event).name)) return;
     add("QDR214", rules.contradicts(step, ruling, event) ? Weight::breaks : Weight::warning,
         graph_.label(one.step) + " emitted " + event.short_name + " although " + ruling.reason(),
-        "unless it handles a late arrival on purpose, give its function the signature (trigger, step)",
+        "rebuild the participant with this release; a service without Quadrille has to check its state first",
         {one.step, one.event});
   }
 

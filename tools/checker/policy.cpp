@@ -64,6 +64,9 @@ Severity to_severity(policy::v1::Severity severity) {
   }
 }
 
+/// A policy may name a rule that has been retired, which then finds nothing.
+bool is_known(const std::string& code) { return find_rule(code) || code == "QDR182"; }
+
 bool concerns(const policy::v1::Waiver& waiver, const Finding& finding) {
   return waiver.code() == finding.code && (waiver.saga().empty() || waiver.saga() == finding.saga) &&
          (waiver.about().empty() || std::ranges::find(finding.about, waiver.about()) != finding.about.end());
@@ -122,7 +125,7 @@ Policy::Policy(const std::filesystem::path& file) : content_(std::make_unique<Co
   for (int i = 0; i < content_->policy.rule_size(); ++i) {
     const auto& rule = content_->policy.rule(i);
     check_excusable(rule.code(), "rule", i);
-    if (!find_rule(rule.code()) || rule.severity() == policy::v1::SEVERITY_UNSPECIFIED)
+    if (!is_known(rule.code()) || rule.severity() == policy::v1::SEVERITY_UNSPECIFIED)
       throw std::runtime_error(line_place(content_->file, line_of("rule", i)) +
                                "a rule needs a code that exists (is \"" + rule.code() +
                                "\") and a severity\n  repair: `quadrille explain` lists the codes; "
@@ -132,7 +135,7 @@ Policy::Policy(const std::filesystem::path& file) : content_(std::make_unique<Co
     const auto& waiver = content_->policy.waiver(i);
     check_excusable(waiver.code(), "waiver", i);
     content_->waiver_lines.push_back(line_of("waiver", i));
-    if (!find_rule(waiver.code()) || waiver.reason().empty() || waiver.owner().empty() || !parse_day(waiver.expires()))
+    if (!is_known(waiver.code()) || waiver.reason().empty() || waiver.owner().empty() || !parse_day(waiver.expires()))
       throw std::runtime_error(line_place(content_->file, content_->waiver_lines.back()) +
                                "a waiver needs a code that exists, reason, owner, and expires with its last day\n  "
                                "repair: waiver { code: \"QDR172\" about: \"...\" reason: \"...\" owner: \"...\" "

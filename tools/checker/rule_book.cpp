@@ -86,7 +86,7 @@ const std::vector<RuleText>& rule_book() {
        "Take the failure out of its outcome, or move the step before the pivot."},
       {"QDR126", "a compensation that may overtake its step",
        "The compensation finds nothing to undo. The step then runs late, and its effect is never compensated.",
-       "Set null_safe: true. It is only a note where the four rules suffice. A function with the older signature (trigger, state, step) must also check its state."},
+       "Set null_safe: true. Where the four rules suffice without that option, nothing is reported."},
       {"QDR127", "a compensation after the pivot", "Something is undone in a saga that is going to be completed.",
        "Let the failure come before the pivot, or make the step retriable."},
       {"QDR128", "a compensation that no failure triggers",
@@ -214,10 +214,6 @@ const std::vector<RuleText>& rule_book() {
       {"QDR181", "a compensation that sets a value",
        "Between the step and its compensation another saga has changed the value: its change is lost.",
        "Give back what the step took (write: DELTA)."},
-      {"QDR182", "two steps with one idempotency key",
-       "Steps of the same name in two participants give their first outside call the same key. A provider that both "
-       "call drops the second call.",
-       "If both call one provider, rename one of the steps."},
       {"QDR183", "a compensation on another aggregate",
        "The compensation's trigger has the step's key field, but another field is used, so the wrong aggregate is "
        "changed.",
@@ -285,7 +281,7 @@ const std::vector<RuleText>& rule_book() {
        "Check the inbox of the participant that handled it."},
       {"QDR214", "a step that ran against a rule",
        "It ran after a competing step had decided, after its own compensation, or to undo something a second time.",
-       "Give its function the signature (trigger, step), unless it handles a late arrival on purpose."},
+       "Rebuild the participant with this release. A service without Quadrille has to check its state before it acts."},
       {"QDR301", "a part of an AsyncAPI document or catalog page that is not read",
        "Without a payload schema, the report lacks its fields. Without a trait, binding or server, connections can be "
        "wrong.",

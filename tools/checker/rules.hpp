@@ -53,7 +53,7 @@ void check_compensation(const Context& context);   // QDR121 QDR122 QDR124 QDR12
 void check_enforcement(const Context& context);    // QDR110 QDR126
 void check_undo_design(const Context& context);    // QDR123 QDR181 QDR183
 void check_pivot(const Context& context);          // QDR127 QDR130 QDR131 QDR132
-void check_step_kinds(const Context& context);     // QDR129 QDR134 QDR168 QDR182
+void check_step_kinds(const Context& context);     // QDR129 QDR134 QDR168
 void check_orchestration(const Context& context);  // QDR135 QDR136 QDR137 QDR138 QDR139
 // Cycles, races, time
 void check_cycles(const Context& context);      // QDR140 QDR141 QDR142 QDR143 QDR144 QDR145

@@ -44,6 +44,8 @@ TEST_F(DecidedFindings, FollowOnlyTheRulesAndWaiversThatNameThem) {
   for (const auto& [policy, expected] :
        Replacements{{"", "nwe"},
                     {"edition: 2", "nwe"},
+                    {"rule { code: 'QDR182' severity: OFF }", "nwe"},
+                    {waiver("code: 'QDR182'"), "nwen002:2"},
                     {"rule { code: 'QDR111' severity: WARNING }", "nww"},
                     {"rule { code: 'QDR110' severity: ERROR } rule { code: 'QDR110' severity: NOTE saga: 'y' }", "ene"},
                     {"rule { code: 'QDR110' severity: OFF saga: 'x' }", "we"},

@@ -183,18 +183,12 @@ void compensation_that_may_overtake(const Context& context) {
       for (const auto said : graph.next(node))  // when it says no itself, there is nothing to undo either
         if (!graph.is_step(said) && graph.event(said).failure) roots.push_back(said);
       const auto without = saga.way_without(roots, undo, [&](Graph::Node other) { return other == node; });
-      if (without.empty()) continue;
-      if (is_safe_by_the_rules(saga, undo)) {
-        context.add("QDR126", Severity::note, {undo, node},
-                    graph.label(undo) + " may run before, or without, " + graph.label(node) + ", which it undoes",
-                    safe_by_the_rules_hint, {}, saga.saga().name);
-        continue;
-      }
+      if (without.empty() || is_safe_by_the_rules(saga, undo)) continue;
       context.add(
           "QDR126", Severity::error, {undo, node},
           graph.label(undo) + " may run before, or without, " + graph.label(node) +
               ", which it undoes, but is not null_safe",
-          "set null_safe: true; only functions with the older signature (trigger, state, step) must check their state",
+          "set null_safe: true, so that it undoes only what was done, and its step does not run after it",
           stations(graph, without), saga.saga().name);
     }
 }

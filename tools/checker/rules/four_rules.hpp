@@ -12,9 +12,4 @@ namespace quadrille::checker {
 /// That holds if it undoes one run of one step on its own aggregate. In other cases the runtime needs the option.
 [[nodiscard]] bool is_safe_by_the_rules(const SagaFlow& saga, Graph::Node compensation);
 
-/// The hint of a note about such a compensation.
-inline constexpr const char* safe_by_the_rules_hint =
-    "steps::Name needs no change, because a compensation undoes once and only what was done; a function of an older "
-    "base class must check its state; null_safe: true removes this note";
-
 }  // namespace quadrille::checker

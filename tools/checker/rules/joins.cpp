@@ -169,12 +169,8 @@ void fires_twice(const Context& context, const SagaFlow& saga, Graph::Node node)
     return;
   // The runtime lets a participant end a saga once.
   if (step.passes_on && graph.model().events.at(step.output).is_end()) return;
-  if (ends_saga_once(saga, node)) return;
+  if (ends_saga_once(saga, node) || is_safe_by_the_rules(saga, node)) return;
   const auto tell = [&](Graph::Node one, Graph::Node other, const std::string& how) {
-    if (is_safe_by_the_rules(saga, node))
-      return context.add("QDR114", Severity::note, {node, one, other},
-                         graph.label(node) + " may be triggered twice: " + how, safe_by_the_rules_hint, {},
-                         saga.saga().name);
     context.add("QDR114", Severity::warning, {node, one, other}, graph.label(node) + " may run twice: " + how,
                 step.kind == v1::COMPENSATION
                     ? "set null_safe: true, so that it undoes once"

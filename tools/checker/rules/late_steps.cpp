@@ -262,20 +262,11 @@ bool effect_beside_an_end(const Context& context, const SagaFlow& saga, Graph::N
   for (const auto end : saga.events()) {
     if (!saga.saga().is_end(end) || !graph.event(end).is_end() || !saga.beside(late, end)) continue;
     const auto run = run_without(saga, end, late);
-    const bool is_idle = has_nothing_to_undo(saga, run, late);
-    const bool is_harmless = is_idle && may_come_first(saga, late);
-    if (run.empty() || is_harmless || is_judged_elsewhere(saga, late)) continue;
+    if (run.empty() || has_nothing_to_undo(saga, run, late) || is_judged_elsewhere(saga, late)) continue;
     const auto way = saga.way_without(saga.saga().roots, late, [&](Graph::Node node) {
       return is_ruled_out(saga, run, node) || (!run.contains(node) && reported.contains(graph.full_name(node)));
     });
     if (way.empty()) continue;
-    if (is_idle) {
-      context.add("QDR112", Severity::note, {late, end},
-                  graph.label(late) + " can be triggered after " + graph.label(end) + ", with nothing to undo",
-                  "only a function with the older signature (trigger, state, step) then runs, and must check its state",
-                  stations(graph, way), saga.saga().name);
-      continue;
-    }
     warn_of_late_effect(context, saga, late, end, way);
     return true;
   }

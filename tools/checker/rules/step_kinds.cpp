@@ -43,26 +43,6 @@ void outside_call_without_a_key(const Context& context) {
   }
 }
 
-/// QDR182: the key of a step's first outside call has the saga id and the step's name, but not its participant.
-void steps_of_one_name(const Context& context) {
-  const auto& graph = context.graph;
-  std::set<Graph::Node> reported;
-  for (const auto& flow : context.sagas) {
-    std::map<std::pair<std::string, bool>, Graph::Node> first;
-    for (const auto node : flow.steps()) {
-      const auto& step = graph.step(node);
-      const auto& participant = *graph.model().find_participant(step.participant);
-      if (step.kind == v1::QUERY || participant.external || participant.orchestration) continue;
-      const auto other = first.try_emplace({step.name, step.kind == v1::COMPENSATION}, node).first->second;
-      if (other == node || !reported.insert(node).second) continue;
-      context.add(
-          "QDR182", Severity::note, {node, other},
-          graph.label(node) + " and " + graph.label(other) + " give their outside calls the same idempotency key",
-          "if both call one provider, it drops the second call: rename one of the steps");
-    }
-  }
-}
-
 /// QDR168: a read model of several streams.
 void observer_of_several_streams(const Context& context) {
   const auto& graph = context.graph;
@@ -94,7 +74,6 @@ void observer_of_several_streams(const Context& context) {
 }  // namespace
 
 void check_step_kinds(const Context& context) {
-  steps_of_one_name(context);
   query_that_changes(context);
   observer_of_several_streams(context);
   outside_call_without_a_key(context);
