@@ -223,10 +223,10 @@ TEST_F(Installed, BeginsAProjectWhoseTestsPassAndRefusesToGarbleOne) {
   const auto made = shell(
       "quadrille new project bakery --long --participant oven && cd bakery && quadrille check contracts && touch "
       "taken.tsv "
-      "&& quadrille new step oven.Watch --on OvenClosed --says OvenWatched --or-fails OvenLost --kind observer "
-      "&& quadrille new step oven.Note --on OvenClosed --says OvenNoted --kind observer "
+      "&& quadrille new step oven.Watch --on OvenClosed --emits OvenWatched --or-fails OvenLost --kind observer "
+      "&& quadrille new step oven.Note --on OvenClosed --emits OvenNoted --kind observer "
       "&& quadrille new step oven.Hear --on OvenClosed --kind observer "
-      "&& quadrille new step oven.Tell --on OvenClosed --says OvenTold --public --kind observer "
+      "&& quadrille new step oven.Tell --on OvenClosed --emits OvenTold --public --kind observer "
       "&& quadrille new tests --record taken.tsv && quadrille new tests --record taken.tsv "
       "&& echo 'int crumbs() { return 1; }' > services/oven/domain.cpp "
       "&& cmake -B build -G Ninja > /dev/null && ninja -C build > log || (cat log; false); "
@@ -247,13 +247,13 @@ TEST_F(Installed, BeginsAProjectWhoseTestsPassAndRefusesToGarbleOne) {
   EXPECT_EQ(complaints("compose", {containers}), "");
   EXPECT_THAT(yaml_to_json(containers), HasSubstr("production/oven.conf"));
   for (const auto& [command, complaint] : std::map<std::string, std::string>{
-           {"step oven.Open --command Again --says OvenOpened", "declares step Open already"},
-           {"step stove.Open --command Again --says Opened", "there is no participant 'stove'"},
-           {"step oven.Cool --on OvenBurnt --says Cooled", "declares no event OvenBurnt"},
-           {"step oven.Cool --says Cooled", "exactly one of the three"},
+           {"step oven.Open --command Again --emits OvenOpened", "declares step Open already"},
+           {"step stove.Open --command Again --emits Opened", "there is no participant 'stove'"},
+           {"step oven.Cool --on OvenBurnt --emits Cooled", "declares no event OvenBurnt"},
+           {"step oven.Cool --emits Cooled", "exactly one of the three"},
            {"step oven.Cool --on OvenClosed", "--emits is missing"},
-           {"step oven.Cool --after 5m --armed-by Bake --says Cooled", "declares no step Bake"},
-           {"step oven.Cool --command Cool --field degrees:int --says Cooled", "there is no type int"},
+           {"step oven.Cool --after 5m --armed-by Bake --emits Cooled", "declares no step Bake"},
+           {"step oven.Cool --command Cool --field degrees:int --emits Cooled", "there is no type int"},
            {"event oven.Baked --field loaves", "is not NAME:TYPE"},
            {"event oven.Baked --field loaves:int", "there is no type int"},
            {"event oven.baked", "an upper-case letter first"},

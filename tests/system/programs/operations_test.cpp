@@ -173,10 +173,10 @@ TEST_F(Operations, DiscardWhatWillNeverDoWithAReason) {
   ASSERT_TRUE(embedded::await([&] { return listed().size() == 1; }, std::chrono::seconds(30)));
   EXPECT_EQ(listed()[0]["reason_class"], "contract");
   EXPECT_EQ(parked({"discard", "--message", "garbled-1"}).exit_code, 2) << "never without a reason";
-  const auto discarded = parked({"discard", "--message", "garbled-1", "--because", "a test of the network team"});
+  const auto discarded = parked({"discard", "--message", "garbled-1", "--why", "a test of the network team"});
   EXPECT_EQ(discarded.exit_code, 0) << discarded.output;
   EXPECT_TRUE(listed().empty());
-  EXPECT_EQ(parked({"discard", "--message", "garbled-1", "--because", "again"}).exit_code, 1);
+  EXPECT_EQ(parked({"discard", "--message", "garbled-1", "--why", "again"}).exit_code, 1);
   pqxx::connection connection(system_.owner_url("payment"));
   pqxx::nontransaction work(connection);
   const auto audit = work.exec("SELECT who, act, message_id, why FROM quadrille.audit");

@@ -63,12 +63,6 @@ TEST_F(ContractFiles, BufWorkspacesSupplyRootsAndExcludes) {
   expect_answer(tool({"check", at("steps")}), 0);
 }
 
-TEST_F(ContractFiles, CacheFlagHasNoEffect) {
-  const auto contracts = kitchen("p");
-  EXPECT_EQ(tool({"check", "--cache", at("cache"), contracts}).output, tool({"check", contracts}).output);
-  EXPECT_FALSE(std::filesystem::exists(at("cache")));
-}
-
 TEST_F(ContractFiles, EditionsAreRefusedWithAFix) {
   expect_one_error(kitchen("p", {{"syntax = \"proto3\"", "edition = \"2023\""}}),
                    {"edition \"2023\"", "syntax = \"proto3\""});

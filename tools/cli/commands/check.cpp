@@ -238,7 +238,6 @@ void add_check(CLI::App& app, int& exit_code) {
       "File to write, whose extension selects the format unless --format is given; default: standard output");
   command->add_flag("--strict", options->strict, "Fail on warnings too, such as unread input and unknown senders");
   command->add_flag("--metrics", options->metrics, "Also print the metrics of each saga; json always includes them");
-  command->add_option("--cache")->description("Has no effect; accepted for existing scripts")->type_name("TEXT");
   command
       ->add_option("--server", options->server,
                    "Also compare this NATS server's streams and consumers with the contracts. Pass passwords by "

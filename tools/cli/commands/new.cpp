@@ -214,7 +214,7 @@ void add_new_step(CLI::App& parent) {
   command->add_option("--after", options->after, "Delay of a timer step: 30s, 15m, 2h")
       ->needs(command->add_option("--armed-by", step.armed_by, "Step of the same participant that arms the timer"));
   command
-      ->add_option("--emits,--says", step.says,
+      ->add_option("--emits", step.says,
                    "Event that the step emits; if several are given, it emits one of them. Optional for an observer")
       ->delimiter(',');
   command->add_option("--or-fails", step.failures, "Failure event that the step emits instead")->delimiter(',');

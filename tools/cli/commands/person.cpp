@@ -14,9 +14,9 @@ std::string login_name() {
 }
 
 void Person::add_to(CLI::App& command) {
-  command.add_option("--who,--by", who, "Operator name for the audit trail and ActTaken; default: the login name")
+  command.add_option("--who", who, "Operator name for the audit trail and ActTaken; default: the login name")
       ->envname("QUADRILLE_WHO");
-  command.add_option("--why,--because", why, "Reason for the audit trail and ActTaken; every action needs one");
+  command.add_option("--why", why, "Reason for the audit trail and ActTaken; every action needs one");
 }
 
 void Person::check() const {
