@@ -14,27 +14,9 @@ constexpr const char* compose_service = R"(  @participant@:
 
 )";
 
-/// For a file from an earlier release, which has a migration container for each database.
-constexpr const char* legacy_compose_service = R"(  @participant@-database:
-    <<: *database
-    environment: {<<: *environment, QUADRILLE_DATABASE_URL: dbname=@participant@}
-    command: ["sh", "-c", "createdb @participant@; exec quadrille migrate --participant @participant@"]
-  @participant@:
-    <<: *program
-    command: ["@program@"]
-    environment: {<<: *environment, QUADRILLE_PARTICIPANT: @participant@, QUADRILLE_DATABASE_URL: dbname=@participant@}
-    depends_on:
-      @participant@-database: {condition: service_completed_successfully}
-    ports: ["127.0.0.1::8080"]
-
-)";
-
 void add_to_compose(Edits& edits, const TemplateValues& values) {
   if (!edits.exists(compose_file)) return;
-  const auto has = [&](const char* text) { return edits.text(compose_file).find(text) != std::string::npos; };
-  edits.insert_before(compose_file, "volumes: {",
-                      filled(has("&database") ? legacy_compose_service : compose_service, values));
-  if (!has("/handover/")) return;  // earlier releases have no volume for each service
+  edits.insert_before(compose_file, "volumes: {", filled(compose_service, values));
   const auto volume = filled("@participant@-settings", values);
   edits.insert_after_last(compose_file, "<<: *service",
                           filled("    volumes: [\"" + volume + ":/srv/@project@/production:ro\"]\n", values));

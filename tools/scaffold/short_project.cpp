@@ -28,7 +28,7 @@ std::string one_of(const std::string& name, const std::vector<std::string>& even
 Block implementation(Edits& edits, const ShortContract& contract) {
   auto name = contract.service().name;
   if (name.ends_with("Steps")) name.resize(name.size() - 5);
-  const auto base = R"((?:steps\s*::\s*)" + name + "(?:With)?|" + name + "Steps)";
+  const auto base = R"(steps\s*::\s*)" + name + "(?:With)?";
   const auto found = blocks_in(edits.text(code_file), R"(\b(?:struct|class)\s+(\w+)[^{;]*\b)" + base + R"(\b[^{;]*\{)");
   if (found.empty())
     throw std::runtime_error(std::string(code_file) + " has no class that derives from steps::" + name +
@@ -85,8 +85,6 @@ class StepWriter {
     contract_.add_rpc("  rpc " + step_.name + "(" + (step_.armed_by.empty() ? input_ : "quadrille.v1.Timer") +
                       ") returns (" + output + ") {\n    option (quadrille.v1.step) = { " + option + " };\n  }\n");
     for (const auto& event : events_) add_apply(edits_, contract_, event);
-    if (const auto old = implementation(edits_, contract_); first_match(old.text, R"(^[^{]*(\bsteps\s*::))").empty())
-      derive_with_rules(edits_, code_file, old.begin);
     const auto code = implementation(edits_, contract_);
     write_function(code);
     if (edits_.exists(tests_file)) write_test(code.name);
@@ -192,13 +190,6 @@ void add_participant(Edits& edits, const Project& project, const std::string& pa
   contract.add_service();
   const auto type = camel_case(participant);
   const auto scope = contract::cpp_scope(first_match(without_comments(contract.text()), R"(\bpackage\s+([\w.]+))"));
-  // A project of an earlier release includes only the header of the older base classes.
-  const auto stem = contract.file().stem().string();
-  if (const auto older = stem + ".quadrille.hpp\"\n";
-      edits.text(code_file).find(stem + ".steps.hpp") == std::string::npos)
-    if (const auto folder = first_match(edits.text(code_file), "#include (\"[^\"]*)" + stem + "\\.quadrille\\.hpp\"");
-        !folder.empty())
-      edits.replace(code_file, older, older + "#include " + folder + stem + ".steps.hpp\"\n");
   const auto base = type.ends_with("Steps") ? type.substr(0, type.size() - 5) : type;
   edits.insert_before(code_file, "}  // namespace " + scope, "struct " + type + " : steps::" + base + " {\n};\n\n");
   add_to_story(edits, tests_file, "system.add<" + type + ">();", false);

@@ -170,7 +170,6 @@ void edit_contract(Edits& edits, const Plan& plan) {
 void edit_service(Edits& edits, const Plan& plan) {
   const auto& step = plan.step;
   const auto function = contract::step_function(step.name);
-  derive_with_rules(edits, Project::service_file(step.participant, "_service.hpp"), 0);
   const auto result = plan.outcomes.empty() ? "void" : "v1::" + plan.outcome();
   const auto trigger = "const " + plan.input_cpp + "& trigger, ";
   edits.insert_at_end_of_block(Project::service_file(step.participant, "_service.hpp"),
@@ -252,15 +251,6 @@ void edit_test(Edits& edits, const Plan& plan) {
 }
 
 }  // namespace
-
-void derive_with_rules(Edits& edits, const std::filesystem::path& file, std::size_t from) {
-  auto text = edits.text(file);
-  const auto code = without_comments(text).substr(from);
-  std::smatch base;
-  if (std::regex_search(code, base, std::regex(R"((Steps\s*<[^{;,]*>)(\s*::\s*WithRules)?\s*[,{])")) &&
-      !base[2].matched)
-    edits.set(file, text.insert(from + static_cast<std::size_t>(base.position(1) + base.length(1)), "::WithRules"));
-}
 
 std::string option_of(const NewStep& step) {
   std::string option = "kind: " + v1::StepKind_Name(step.kind);

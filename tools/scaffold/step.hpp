@@ -48,9 +48,6 @@ struct NewStep {
 /// The content of a step's option in its contract.
 [[nodiscard]] std::string option_of(const NewStep& step);
 
-/// Lets the first participant class at or after `from` accept the signature of a new step. Its other steps still fit.
-void derive_with_rules(Edits& edits, const std::filesystem::path& file, std::size_t from);
-
 /// Declares it, and lets the participant's state take it in.
 void add_event(Edits& edits, const Project& project, const NewEvent& event);
 

@@ -231,17 +231,7 @@ TEST_F(DeploymentGuide, SettingsNameMistakesAndGrowWithTheProject) {
     $settings $servers --replicas 3
     grep -x 'http = "127.0.0.1:8084"' production/fraud.conf
     grep -x 'replicas = "3"' production/fraud.conf
-    nats-server -t -c production/nats-accounts.conf
-
-    printf 'x-database: &database {}\nvolumes: {}\n' >compose/compose.yaml
-    quadrille new participant mail
-    grep mail-database compose/compose.yaml
-
-    rm -r kubernetes kustomization.yaml
-    printf 'x-service: &service {}\nvolumes: {settings: {}}\n' >compose/compose.yaml
-    quadrille new participant audit
-    grep production/audit.conf compose/compose.yaml
-    refuses '' grep audit-settings compose/compose.yaml)sh");
+    nats-server -t -c production/nats-accounts.conf)sh");
 }
 
 TEST_F(DeploymentGuide, UnitAndComposeFileAreValid) {

@@ -109,12 +109,11 @@ TEST_F(FirstUse, ScaffoldingExtendsAHandWrittenShortProjectOrChangesNothing) {
     quadrille new project --example && cd webshop
     quadrille new participant mail
     sed -i '/^service Mail {/{N;s|.*|service Mail {}  // service Old { }|}' contracts/purchase.proto
-    sed -i '/^struct Mail /{N;s|.*|struct Sent { const char* end = "}"; };\nstruct Mail : MailSteps<Sent> {};|}' services/steps.hpp
+    sed -i '/^struct Mail /{N;s|.*|struct Sent { const char* end = "}"; };\nstruct Mail : steps::MailWith<Sent> {};|}' services/steps.hpp
     quadrille new step mail.Tell --on order.OrderCompleted --on OrderCancelled --emits Told --public --kind observer
     quadrille new step mail.Again --after 1h --armed-by Tell --kind observer
     grep -A1 'end = "}";$' services/steps.hpp | grep 'void apply(const Told&)'
     quadrille expand contracts | grep 'rpc Again'
-    grep 'MailSteps<Sent>::WithRules {' services/steps.hpp
     before=$(find . -type f | sort | xargs cat | md5sum)
     for wrong in 'step mail.Tell --on Told --emits Twice' 'step post.Send --on Told --emits Sent' 'participant mail' \
         'step mail.Send --on Lost --emits Sent' 'step mail.Send --after 1h --armed-by Write --emits Sent' \

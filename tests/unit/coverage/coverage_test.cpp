@@ -111,8 +111,7 @@ TEST_F(Coverage, BeginsATestForEachWayNobodyTook) {
   for (auto& branch : branches) branch.times = text_of(branch) == "payment.Authorize emits PaymentDeclined" ? 0 : 1;
   const auto begun = coverage::skeletons(model, branches);
   ASSERT_EQ(begun.size(), 1);
-  EXPECT_TRUE(begun.at(0).is_in("TEST(PaymentService, AuthorizeSaysPaymentDeclined) {"));
-  EXPECT_FALSE(begun.at(0).is_in("TEST(PaymentService, AuthorizeSaysPaymentAuthorized) {"));
+  EXPECT_EQ(begun[0].opening, "TEST(PaymentService, AuthorizeEmitsPaymentDeclined) {");
   EXPECT_EQ(begun[0].participant, "payment");
   EXPECT_EQ(begun[0].text, R"(TEST(PaymentService, AuthorizeEmitsPaymentDeclined) {
   GTEST_SKIP() << "no test covers this failure branch yet: fill in the earlier events and the trigger";

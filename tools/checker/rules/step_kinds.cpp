@@ -1,8 +1,6 @@
 #include "checker/rules.hpp"
 
 #include <algorithm>
-#include <map>
-#include <set>
 
 namespace quadrille::checker {
 namespace {

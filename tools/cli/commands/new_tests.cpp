@@ -37,7 +37,7 @@ void run(const NewTestsOptions& options) {
        is_short ? coverage::skeletons(model, branches, class_of) : coverage::skeletons(model, branches)) {
     const auto file = is_short ? fs::path(scaffold::short_project::tests_file)
                                : scaffold::Project::service_file(skeleton.participant, "_test.cpp");
-    if (skeleton.is_in(edits.text(file))) continue;
+    if (edits.text(file).find(skeleton.opening) != std::string::npos) continue;
     edits.insert_before(file, "}  // namespace", skeleton.text);
     ++begun[file.string()];
   }

@@ -58,13 +58,6 @@ std::string then(const Branch& branch) {
 
 }  // namespace
 
-bool Skeleton::is_in(const std::string& source) const {
-  constexpr std::string_view verb = "Emits";
-  for (auto at = opening.find(verb); at != std::string::npos; at = opening.find(verb, at + 1))
-    if (source.find(std::string(opening).replace(at, verb.size(), "Says")) != std::string::npos) return true;
-  return source.find(opening) != std::string::npos;
-}
-
 std::vector<Skeleton> skeletons(const contract::Model& model, std::span<const Branch> branches,
                                 const std::function<std::string(const std::string&)>& class_of) {
   std::vector<Skeleton> all;

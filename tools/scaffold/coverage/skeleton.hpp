@@ -15,9 +15,6 @@ struct Skeleton {
   std::string participant;
   std::string opening;  ///< its first line: where a file has it, the test is there already
   std::string text;
-
-  /// Also finds the test under the name that version 0.1.0 gave it, with "Says" for "Emits".
-  [[nodiscard]] bool is_in(const std::string& source) const;
 };
 
 /// For each branch that no test takes. `class_of` names a participant's C++ class; default: as the long form does.
