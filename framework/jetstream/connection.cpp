@@ -38,7 +38,7 @@ Connection::Connection(const JetStreamSettings& settings, const std::string& rol
       collects_(!send_asap),
       login_hash_(login_hash(settings_)) {
   restoring_.start([this] { return restore(); }, Recurring::until_woken);
-  adopt(connect_with_retries([this] { return configured_logins(); }, settings_));
+  adopt(connect_with_retries([this] { return configured_options(); }, settings_));
   if (!connected()) restoring_.wake();
 }
 
@@ -88,7 +88,7 @@ Recurring::Pause Connection::restore() try {
   constexpr std::uint32_t rounds_per_probe = 20;
   if (++attempts_ % rounds_per_probe != 4 && !replaces) return between_rounds;
   ConnectionHandle handle;
-  if (const auto status = try_to_connect(replaces ? configured_logins() : login_options(settings_), handle); status != NATS_OK)
+  if (const auto status = try_to_connect(replaces ? configured_options() : login_options(settings_), handle); status != NATS_OK)
     throw Error(Disposition::retry, connect_failure(status, settings_));
   if (replaces) {
     adopt(std::move(handle));
@@ -102,10 +102,10 @@ Recurring::Pause Connection::restore() try {
   return Backoff{between_rounds, std::chrono::seconds(2)}.delay(std::max(attempts_, 1U));
 }
 
-std::vector<Options> Connection::configured_logins() {
-  auto logins = login_options(settings_);
-  for (const auto& options : logins) configure(options.get());
-  return logins;
+Options Connection::configured_options() {
+  auto options = login_options(settings_);
+  configure(options.get());
+  return options;
 }
 
 void Connection::configure(natsOptions* options) {

@@ -69,7 +69,7 @@ class Connection {
 
  private:
   void configure(natsOptions* options);
-  [[nodiscard]] std::vector<Options> configured_logins();
+  [[nodiscard]] Options configured_options();
   /// Makes it the current link, and closes the previous one.
   void adopt(ConnectionHandle handle);
   /// Runs in the background from a disconnect until the connection is back with the current login.

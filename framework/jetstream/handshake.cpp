@@ -9,8 +9,6 @@
 
 #include <cstdint>
 #include <dlfcn.h>
-#include <iostream>
-#include <mutex>
 #include <thread>
 
 #if NATS_VERSION_NUMBER < 0x030800
@@ -60,17 +58,9 @@ std::string certificate_advice(const std::string& file) {
 
 }  // namespace
 
-natsStatus try_to_connect(const std::vector<Options>& logins, ConnectionHandle& connection) {
+natsStatus try_to_connect(const Options& options, ConnectionHandle& connection) {
   natsConnection* raw = nullptr;
-  auto status = natsConnection_Connect(&raw, logins.front().get());
-  if (status != NATS_OK && logins.size() > 1 && natsConnection_Connect(&raw, logins.back().get()) == NATS_OK) {
-    status = NATS_OK;
-    static std::once_flag warned;
-    std::call_once(warned, [] {
-      std::cerr << "warning: the login in the NATS URL works only as release 0.1.0 read it; write %25 for a percent "
-                   "sign, %5C for a backslash and %22 for a double quote\n";
-    });
-  }
+  const auto status = natsConnection_Connect(&raw, options.get());
   if (status == NATS_OK) connection.reset(raw);
   return status;
 }
@@ -82,8 +72,7 @@ std::string connect_failure(natsStatus status, const JetStreamSettings& settings
          (was_cut && !settings.tls_certificate.empty() ? certificate_advice(settings.tls_certificate) : "");
 }
 
-ConnectionHandle connect_with_retries(const std::function<std::vector<Options>()>& logins,
-                                      const JetStreamSettings& settings) {
+ConnectionHandle connect_with_retries(const std::function<Options()>& options, const JetStreamSettings& settings) {
   const auto shown_url = without_password(settings.url);
   const auto timeout = settings.connect_timeout;
   const auto deadline = std::chrono::steady_clock::now() + timeout;
@@ -91,7 +80,7 @@ ConnectionHandle connect_with_retries(const std::function<std::vector<Options>()
   int refusals = 0;
   for (std::uint32_t attempt = 1;; ++attempt) {
     ConnectionHandle connection;
-    const auto status = try_to_connect(logins(), connection);
+    const auto status = try_to_connect(options(), connection);
     if (status == NATS_OK) return connection;
     const auto why = connect_failure(status, settings);
     refusals = disposition_of(status) == Disposition::stop ? refusals + 1 : 0;

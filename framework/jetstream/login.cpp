@@ -128,18 +128,6 @@ void set_tls(natsOptions* options, const std::vector<ServerUrl>& urls, const Jet
         std::ifstream(settings.tls_certificate) && std::ifstream(settings.tls_key));
 }
 
-Options options_for(const std::string& list, const JetStreamSettings& settings) {
-  natsOptions* raw = nullptr;
-  check(natsOptions_Create(&raw), "make options");
-  Options options(raw);
-  const auto urls = parse_server_urls(list);
-  set_servers(raw, urls, default_login(urls, settings));
-  set_keys(raw, settings);
-  set_tls(raw, urls, settings);
-  check(natsOptions_SetTimeout(raw, 5'000), "set the connect timeout");
-  return options;
-}
-
 /// A list that shares a server with the first one names the same cluster.
 std::string url_with_current_login(const JetStreamSettings& settings) {
   if (!settings.current_url) return settings.url;
@@ -161,13 +149,16 @@ std::size_t login_hash(const JetStreamSettings& settings) {
          content_hash({settings.password_file, settings.tls_ca, settings.tls_certificate, settings.tls_key});
 }
 
-std::vector<Options> login_options(const JetStreamSettings& settings) {
-  std::vector<Options> logins;
-  const auto url = url_with_current_login(settings);
-  logins.push_back(options_for(url, settings));
-  if (const auto literal = with_literal_logins(url); parse_server_urls(literal) != parse_server_urls(url))
-    logins.push_back(options_for(literal, settings));
-  return logins;
+Options login_options(const JetStreamSettings& settings) {
+  natsOptions* raw = nullptr;
+  check(natsOptions_Create(&raw), "make options");
+  Options options(raw);
+  const auto urls = parse_server_urls(url_with_current_login(settings));
+  set_servers(raw, urls, default_login(urls, settings));
+  set_keys(raw, settings);
+  set_tls(raw, urls, settings);
+  check(natsOptions_SetTimeout(raw, 5'000), "set the connect timeout");
+  return options;
 }
 
 }  // namespace quadrille::jetstream

@@ -3,14 +3,11 @@
 #include "jetstream/handles.hpp"
 #include "jetstream/jetstream_broker.hpp"
 
-#include <vector>
-
 namespace quadrille::jetstream {
 
 /// Returns options with the servers, credentials and TLS settings. `settings` must outlive all connections that use
 /// them: JWT and seed files are read at every login, so they can be rotated. Throws Error(stop) for an invalid setting.
-/// A second set follows if release 0.1.0 read another login from the URLs.
-[[nodiscard]] std::vector<Options> login_options(const JetStreamSettings& settings);
+[[nodiscard]] Options login_options(const JetStreamSettings& settings);
 
 /// Changes when login_options() would return other passwords or certificates.
 [[nodiscard]] std::size_t login_hash(const JetStreamSettings& settings);

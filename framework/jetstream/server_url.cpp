@@ -79,14 +79,4 @@ std::vector<ServerUrl> parse_server_urls(const std::string& list) {
   return urls;
 }
 
-std::string with_literal_logins(const std::string& list) {
-  std::string literal;
-  for (std::size_t at = 0; at < list.size(); ++at) {
-    if (list[at] == '\\' && (list[at + 1] == '\\' || list[at + 1] == '"')) ++at;
-    literal += list[at];
-    if (list[at] == '%') literal += "25";
-  }
-  return literal;
-}
-
 }  // namespace quadrille::jetstream

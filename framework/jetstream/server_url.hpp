@@ -20,8 +20,4 @@ struct ServerUrl {
 /// password.
 [[nodiscard]] std::vector<ServerUrl> parse_server_urls(const std::string& list);
 
-/// Rewrites the list so that parse_server_urls() finds the logins that release 0.1.0 sent. That release decoded no
-/// percent escapes, and needed a backslash before a backslash or a double quote.
-[[nodiscard]] std::string with_literal_logins(const std::string& list);
-
 }  // namespace quadrille::jetstream

@@ -51,7 +51,6 @@ TEST_F(NatsLogin, UrlsAreDecodedOrRejectedWithoutBeingQuoted) {
                 StartsWith("stop configuration: setting nats-url has an invalid port;"));
   EXPECT_THAT(FAILURE_IN(parse_server_urls("ws://a")), HasSubstr("has an unsupported scheme"));
   EXPECT_THAT(FAILURE_IN(parse_server_urls(" , ")), HasSubstr("nats-url is empty"));
-  EXPECT_EQ(with_literal_logins(R"(a%41\\b\"c\d\)"), R"(a%2541\b"c\d\)");
 }
 
 TEST_F(NatsLogin, InvalidSettingsAreNamedBeforeAnyConnection) {
@@ -87,7 +86,8 @@ TEST_F(NatsLogin, UsesTheUrlBeforeTheFileAndNeverFallsBackToPlainText) {
   const auto password = file("password", "p,\"w\n");
   const auto shop = url("shop:p%2C%22w", server);
   EXPECT_EQ(attempt({.url = shop}), NATS_OK);
-  EXPECT_EQ(attempt({.url = url("old:p%41", server)}), NATS_OK) << "as release 0.1.0 read it";
+  EXPECT_EQ(attempt({.url = url("old:p%41", server)}), NATS_CONNECTION_AUTH_FAILED) << "the password is pA";
+  EXPECT_EQ(attempt({.url = url("old:p%2541", server)}), NATS_OK);
   EXPECT_EQ(attempt({.url = server.url(), .user = "shop", .password_file = password}), NATS_OK);
   EXPECT_EQ(attempt({.url = url("old:%41", server), .user = "shop", .password_file = password}),
             NATS_CONNECTION_AUTH_FAILED);
