@@ -72,7 +72,6 @@ std::vector<SettingsEntry> entries_in_file(const std::string& file, const CLI::A
 std::vector<SettingsEntry> entries_for(const std::string& own, const std::vector<std::string>& several,
                                        const std::string& file, const std::vector<SettingsEntry>& all) {
   const auto addressed = [&](const SettingsEntry& entry) { return std::ranges::count(several, entry.prefix) > 0; };
-  const bool addresses_participants = std::ranges::any_of(all, addressed);
   std::set<std::string> overridden;
   for (const auto& entry : all)
     if (entry.prefix == own) overridden.insert(entry.name);
@@ -85,11 +84,8 @@ std::vector<SettingsEntry> entries_for(const std::string& own, const std::vector
     }
     if (!entry.prefix.empty() && entry.prefix != own) {
       if (addressed(entry)) continue;
-      if (addresses_participants)
-        throw CLI::ConfigError("--config " + place + "this program has no participant '" + entry.prefix +
-                               "'; correct the prefix or remove the line");
-      // Release 0.1.0 accepted any prefix.
-      std::cerr << "warning: " << place << "the name's prefix is ignored; remove it and its dot\n";
+      throw CLI::ConfigError("--config " + place + "this program has no participant '" + entry.prefix +
+                             "'; correct the prefix or remove the line");
     }
     if (entry.prefix != own && overridden.contains(entry.name)) continue;
     for (auto& value : entry.values) value = fill_placeholder(std::move(value), "{participant}", own);
@@ -186,7 +182,7 @@ std::function<std::string()> Configuration::follow(const std::string& name) cons
   const auto file = std::filesystem::absolute(file_).string();
   const auto load = [=, own = app_.get_name(), several = participants_, hash = hash_,
                      first = option->results().front()]() mutable {
-    if (content_hash({file}) == hash) return first;  // without repeating the file's warnings
+    if (content_hash({file}) == hash) return first;  // the file is unchanged
     const auto entries = read_settings_file(file, [&](const std::string& setting) { return forms[setting]; });
     for (const auto& found : entries_for(own, several, file, entries))
       if (found.name == name && found.values.size() == 1) return found.values.front();

@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
-#include <iostream>
 #include <stdexcept>
 
 namespace quadrille::runtime {
@@ -23,10 +22,7 @@ class SettingsParser {
   std::vector<SettingsEntry> parse(const std::function<SettingForm(const std::string&)>& form_of) {
     std::vector<SettingsEntry> entries;
     for (skip_empty_lines(); !rest_.empty(); skip_empty_lines()) {
-      if (const auto line = rest_of_line(); line.size() < 3) {
-        warn("this line is not a setting and is ignored; remove it");
-        rest_.remove_prefix(line.size());
-      } else if (!take("["))
+      if (!take("["))
         entries.push_back(entry(form_of));
       else if (lower_case(name()) != "default" || !take("]"))
         fail("sections are not supported; remove this line");
@@ -58,9 +54,6 @@ class SettingsParser {
 
   [[noreturn]] void fail(const std::string& message) const {
     throw std::runtime_error(file_ + ":" + std::to_string(line_) + ": " + message);
-  }
-  void warn(const std::string& message) const {
-    std::cerr << "warning: " << file_ << ":" << line_ << ": " << message << "\n";
   }
   /// Without spaces at its end.
   [[nodiscard]] std::string_view rest_of_line(std::string_view terminators = "\n") const {
@@ -130,23 +123,18 @@ class SettingsParser {
     } else if (at_line_end()) {
       entry.values.emplace_back();
     } else {
-      entry.values.push_back(unquoted_value(form == SettingForm::word ? "\n#," : hash_ends_text() ? "\n#" : "\n"));
+      if (form == SettingForm::text) refuse_unclear_hash();
+      entry.values.push_back(unquoted_value(form == SettingForm::word ? "\n#," : "\n"));
       if (take(",")) skip_spaces();
     }
     return entry;
   }
 
-  /// Release 0.1.0 ended a value at any '#', and later ones only after a space. Directly after one word of text, it
-  /// begins a comment if a space follows it or a port precedes it. Otherwise it may belong to a password or a name.
-  [[nodiscard]] bool hash_ends_text() const {
+  /// Within the first word of a text, a '#' may begin a comment or belong to the value. Only in a URL's login is it clear.
+  void refuse_unclear_hash() const {
     const auto word = rest_of_line("\n \t");
-    const auto hash = word.find('#');
-    if (hash == std::string_view::npos || word.find('@', hash) != std::string_view::npos) return false;
-    if (hash + 1 == word.size() && rest_of_line().size() > word.size()) return true;
-    const auto colon = word.find_last_not_of("0123456789", hash - 1);
-    if (colon != std::string_view::npos && colon + 1 < hash && word[colon] == ':') return true;
-    warn("the # is part of the value; put a space before a comment, or put the value in quotes");
-    return false;
+    if (const auto hash = word.find('#'); hash != std::string_view::npos && word.find('@', hash) == std::string_view::npos)
+      fail("the # may begin a comment or belong to the value; put a space before a comment, or put the value in quotes");
   }
 
   /// An address such as [::1]:8080 is not a list.
@@ -181,21 +169,12 @@ class SettingsParser {
 
   std::string quoted_value() {
     const char quote = take_byte();
-    const auto start = rest_;
     std::string value;
     while (!rest_.empty() && !at_any("\n") && rest_.front() != quote) {
       if (at_escape(quote)) take_byte();
       value += take_byte();
     }
-    if (!take({&quote, 1})) {
-      const auto problem = std::string("the closing quote is missing or typographic; end the value with ") + quote;
-      rest_ = start;
-      value = rest_of_line("\n#");
-      // Release 0.1.0 did not need it after several words.
-      if (value.find_first_of(" ,") == std::string::npos) fail(problem);
-      warn(problem);
-      rest_.remove_prefix(value.size());
-    }
+    if (!take({&quote, 1})) fail(std::string("the closing quote is missing or typographic; end the value with ") + quote);
     check_characters(value);
     return value;
   }
@@ -210,16 +189,16 @@ class SettingsParser {
       if (!at_any(terminators) && skip_spaces() && at_line_end()) break;
     }
     if (std::ranges::any_of(typographic_quotes, [&](auto quote) { return value.starts_with(quote); }))
-      warn("the value has typographic quotes; replace them with plain double quotes (\")");
+      fail("the value has typographic quotes; replace them with plain double quotes (\")");
     check_characters(value);
     return std::string(value);
   }
 
   void check_characters(std::string_view value) const {
-    if (!is_text(value)) warn("the value is not UTF-8 (probably Latin-1 or Windows-1252); save the file as UTF-8");
+    if (!is_text(value)) fail("the value is not UTF-8; save the file as UTF-8");
     for (const auto space : invisible)
       if (value.find(space) != std::string_view::npos)
-        warn("the value contains a no-break or zero-width space; delete it or type a plain space");
+        fail("the value contains a no-break or zero-width space; delete it or type a plain space");
   }
 
   const std::string& file_;

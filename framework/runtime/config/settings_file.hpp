@@ -24,7 +24,7 @@ struct SettingsEntry {
 
 /// Reads `name = value` lines, the flat subset of TOML and INI. CLI11's reader is not used because it cuts values at
 /// '#' and differs between versions, and a TOML library refuses unquoted values. Throws std::runtime_error with file,
-/// line, cause and fix. Slips that release 0.1.0 accepted get a warning on standard error. No message contains a value.
+/// line, cause and fix. No message contains a value.
 /// `{config-folder}` in a value is replaced with the folder of the file.
 [[nodiscard]] std::vector<SettingsEntry> read_settings_file(
     const std::string& file, const std::function<SettingForm(const std::string&)>& form_of);

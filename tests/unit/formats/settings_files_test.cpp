@@ -1,7 +1,5 @@
 #include "support/input_files.hpp"
 
-#include <array>
-
 namespace quadrille {
 namespace {
 
@@ -71,14 +69,12 @@ TEST_F(SettingsFiles, ListsAddressesAndEscapesAreRead) {
   expect_answer(printed(first.output), 0, {R"(instance = "a\"b\\")"});
 }
 
-TEST_F(SettingsFiles, FormsOfTheFirstReleaseGiveTheSameValues) {
+TEST_F(SettingsFiles, CommentsAndCommasEndNumbersTimesAndLists) {
   for (const auto& [line, setting] :
        Replacements{{"max-attempts = 20# tuned in May", R"(max-attempts = "20")"},
                     {"max-attempts = 20,", R"(max-attempts = "20")"},
                     {"lease-time = 7s#Gr\xF6\xDF", R"(lease-time = "7s")"},
                     {"log-level = warn#", R"(log-level = "warn")"},
-                    {"instance = one# of three", R"(instance = "one")"},
-                    {"nats-url = nats://a:4222#main", R"(nats-url = "nats://a:4222")"},
                     {"timeout = A=3s, 'B=1m' C=2s#why", R"(timeout = ["A=3s", "B=1m", "C=2s"])"},
                     {R"(timeout = ["A=3s" "B=1m"])", R"(timeout = ["A=3s", "B=1m"])"},
                     {R"(instance = 'a \'b\' c')", R"(instance = "a 'b' c")"}}) {
@@ -88,17 +84,24 @@ TEST_F(SettingsFiles, FormsOfTheFirstReleaseGiveTheSameValues) {
   }
 }
 
-TEST_F(SettingsFiles, SlipsThatTheFirstReleaseAcceptedGetAWarning) {
-  for (const auto& [line, warning, setting] : std::vector<std::array<std::string, 3>>{
-           {"batch = 8", "batch is already set in line 3", R"(batch = "7")"},
-           {"shop.max-attempts = 20", "the name's prefix", R"(max-attempts = "20")"},
-           {"--", "this line is not a setting", R"(batch = "7")"},
-           {"instance = \"a b # why", "the closing quote", R"(instance = "a b")"},
-           {"instance = a#1", "the # is part of the value", R"(instance = "a#1")"},
-           {"instance = \u201ca\u201d", "the value has typographic", "instance = \"\u201ca\u201d\""},
-           {"instance = \"a\u00a0\"", "the value contains a no-break", "instance = \"a\u00a0\""},
-           {"instance = a\xE4", "the value is not UTF-8", "instance = \"a\xE4\""}})
-    expect_answer(printed(replaced(sample_, {{"instance = one", line}})), 0, {"s.toml:4: " + warning, "\n" + setting});
+TEST_F(SettingsFiles, TheFirstOfTwoLinesCountsWithAWarning) {
+  expect_answer(printed(sample_ + "batch = 8"), 0, {"s.toml:5: batch is already set in line 3", "\nbatch = \"7\""});
+}
+
+TEST_F(SettingsFiles, SlipsThatCouldChangeAValueAreRefused) {
+  for (const auto& [line, cause] : Replacements{{"shop.instance = s3cret", "this program has no participant 'shop'"},
+                                                {"--", "expected name = value"},
+                                                {"instance = \"s3cret b # why", "the closing quote"},
+                                                {"instance = s3cret#1", "the # may begin a comment"},
+                                                {"instance = s3cret# of three", "the # may begin a comment"},
+                                                {"nats-url = nats://s3cret:4222#main", "the # may begin a comment"},
+                                                {"instance = \u201cs3cret\u201d", "the value has typographic"},
+                                                {"instance = \"s3cret\u00a0\"", "the value contains a no-break"},
+                                                {"instance = s3cret\xE4", "the value is not UTF-8"}}) {
+    const auto answer = printed(replaced(sample_, {{"instance = one", line}}));
+    expect_answer(answer, 2, {"s.toml:4: " + cause});
+    EXPECT_THAT(answer.output, Not(HasSubstr("s3cret")));
+  }
 }
 
 TEST_F(SettingsFiles, RefusalsNameLineAndCauseButNoValue) {
