@@ -134,7 +134,8 @@ class EffectsTrial {
   void ask(const std::string& participant, const std::string& step, const std::string& id) {
     if (model().find_participant(participant)->find_step(step) == nullptr) return;
     // A Confirm that its caller rolls back can lose against the timer. Its charge then needs an operator.
-    const auto via = static_cast<Stage::Via>(random_() % (step == "Confirm" ? 2 : 3));
+    // So does a notice that comes after the timer, or repeats a confirmation under another id.
+    const auto via = step == "Confirm" ? Stage::Via::route : static_cast<Stage::Via>(random_() % 3);
     const auto key = id + "." + std::to_string(++commands_);
     // Only its caller can repeat a submitted command.
     unanswered_.push_back({{participant, step, nullptr, key, via}, via != Stage::Via::submit && random_() % 4 == 0});
@@ -158,7 +159,7 @@ class EffectsTrial {
       if (command.step != "Confirm") refused_.insert(command.step + " " + key + " was refused");
       return true;
     }
-    constexpr std::array ways{"route", "webhook", "submit"};
+    constexpr std::array ways{"route", "notice", "submit"};
     result_.features.insert({ways.at(static_cast<std::size_t>(command.via)), command.step});
     if (command.step == "Poke") poked_.insert(key + "/p0.Poke1");
     if (command.step == "Begin") begun_.insert(key.substr(0, key.find('.')));
@@ -201,6 +202,7 @@ class EffectsTrial {
     }
   }
 
+  /// Returns the state of each saga by its id.
   std::map<std::string, SagaState> judge_sagas(const std::vector<Seen>& all) {
     std::map<std::string, SagaState> states;
     for (const auto& id : ids_) {
@@ -211,11 +213,11 @@ class EffectsTrial {
         const bool done = event.name.starts_with("Done");
         if (event.name.starts_with("Started")) {
           ++starts;
-          states.emplace(event.saga, SagaState::running);
+          states.emplace(id, SagaState::running);
         }
         if (!done && !event.name.starts_with("Cancelled")) continue;
         ++ends;
-        states[event.saga] = done ? SagaState::completed : SagaState::cancelled;
+        states[id] = done ? SagaState::completed : SagaState::cancelled;
         if (done) result_.features.insert(patterns_.begin(), patterns_.end());
       }
       expect(starts == ends && starts <= 1 && (starts == 1 || !begun_.contains(id)),
@@ -225,15 +227,16 @@ class EffectsTrial {
   }
 
   void judge_calls(const std::vector<Seen>& all, std::map<std::string, SagaState> states) {
+    std::map<std::string, SagaState> by_key;
     for (const auto& entry : provider_.ledger()) {
       const auto path = entry.request.substr(entry.request.rfind(' ') + 1);
-      if (path.ends_with("Poke1") || path.ends_with("Announce1"))  // outside of all sagas
-        states.emplace(entry.key.substr(0, entry.key.find(':')), SagaState::completed);
+      const bool has_no_saga = path.ends_with("Poke1") || path.ends_with("Announce1");
+      by_key[entry.key] = has_no_saga ? SagaState::completed : states[path.substr(0, path.find_first_of("./"))];
       if (entry.reversals > 0) result_.features.insert("reversal");
       expect(!entry.is_charge || entry.reversals > 0 || std::ranges::count(all, path, &Seen::path) > 0,
              "'" + entry.request + "' was applied, and no event records it");
     }
-    for (auto& violation : provider_.violations([&](const std::string& saga) { return states[saga]; }))
+    for (auto& violation : provider_.violations([&](const std::string& key) { return by_key[key]; }))
       result_.violations.push_back(std::move(violation));
   }
 

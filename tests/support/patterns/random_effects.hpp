@@ -16,7 +16,7 @@ namespace patterns {
 /// 0 or 1.
 class Stage {
  public:
-  enum class Via : std::uint8_t { route, webhook, submit };
+  enum class Via : std::uint8_t { route, notice, submit };
   struct Command {
     std::string participant;
     std::string step;

@@ -3,7 +3,7 @@
 #include "contract/fingerprint.hpp"
 #include "quadrille/orchestrator.hpp"
 #include "runtime/steps/part.hpp"
-#include "runtime/steps/step_runner.hpp"
+#include "support/patterns/ledger.hpp"
 
 namespace patterns {
 namespace {
@@ -23,6 +23,7 @@ class OfContract : public Base {
   runtime::MessagePtr create(const pb::Descriptor* type) const {
     return runtime::MessagePtr(factory_.GetPrototype(type)->New());
   }
+  const pb::Message* prototype(const pb::Descriptor* type) const { return factory_.GetPrototype(type); }
 
  private:
   const pb::ServiceDescriptor& service_;
@@ -50,6 +51,7 @@ class RandomOrchestrator final : public OfContract<Orchestrator> {
     return command;
   }
   void fold_of(int, const pb::Message&, pb::Message&) const override {}
+  bool takes_only_set_fields() const override { return true; }
 };
 
 class RandomParticipant final : public OfContract<Participant> {
@@ -61,37 +63,60 @@ class RandomParticipant final : public OfContract<Participant> {
   std::unique_ptr<Aggregate> new_aggregate() const override { return std::make_unique<NoState>(); }
 
   runtime::MessagePtr handle(int index, const pb::Message& input, const Aggregate&, Step& step) override {
+    using detail::Signature;
+    const auto* undone_type = event_undone_by(declared_.steps.at(index));
+    auto& runner = *runtime_of(step).step_runner();
+    bool is_first = true;  // a compensation is called for each event that it undoes, and writes one row for all
+    const auto code = [&](Signature signature, const pb::Message* undone) -> runtime::MessagePtr {
+      if (signature != (undone_type == nullptr ? Signature::trigger : Signature::undone_and_trigger)) {
+        runner.note_no_code();
+        return nullptr;
+      }
+      return run(index, input, undone, std::exchange(is_first, false), step);
+    };
+    return runner.run({prototype(contract().method(index)->output_type()), undone_type}, input, step, {code});
+  }
+
+ private:
+  struct NoState final : Aggregate {
+    NoState() { steps_obey_rules = true; }
+    void apply(const pb::Message&) override {}
+  };
+
+  /// The success of the step that this one compensates, or null.
+  const pb::Message* event_undone_by(const contract::Step& compensation) const {
+    const auto undone = std::ranges::find(declared_.steps, compensation.name, &contract::Step::compensated_by);
+    if (undone == declared_.steps.end() || undone->emits().empty()) return nullptr;
+    return prototype(contract().FindMethodByName(undone->name)->output_type()->field(0)->message_type());
+  }
+
+  runtime::MessagePtr run(int index, const pb::Message& input, const pb::Message* undone, bool writes,
+                          Step& step) const {
     const auto& rpc = declared_.steps.at(index);
     const auto& type = *contract().method(index)->output_type();
     auto outcome = create(&type);
     const auto& trigger = first_event(input);
     const bool is_timer = rpc.start == contract::Start::timer;
     const auto id = is_timer ? step.key() : runtime::string_field(trigger, "id");
-    // StepRunner::run() asks the same before it calls a step.
-    if (auto& admission = runtime::admission_of(step);
-        admission.verdict() == runtime::StepAdmission::Verdict::forbidden || admission.is_out_of_turn()) {
-      static_cast<void>(step.already_recorded());
-      return outcome;
-    }
     const auto path = (is_timer ? id : runtime::string_field(trigger, "path")) + "/" + rpc.full_name() +
                       std::to_string(step.round().number);
     const auto dice = std::hash<std::string>()(effects_ != nullptr ? path
-                                               : index % 2 == 0    ? step.idempotency_key()
+                                               : index % 2 == 0    ? step.saga_id() + path
                                                                    : step.saga_id() + rpc.full_name());
     // The timers of several items have one path.
     const bool has_effects = effects_ != nullptr && rpc.name != "Watch";
     const bool writes_first = dice / 11 % 3 == 0;  // its transaction is then open during its calls
-    if (has_effects && writes_first) effects_->write(step, path);
+    if (has_effects && writes && writes_first) effects_->write(step, path);
     if (!rpc.holds.empty() && !step.hold("stock", 1)) throw std::logic_error("out of stock");
     if (!rpc.releases.empty()) rpc.kind == v1::COMPENSATION ? step.release("stock") : step.settle("stock");
     const bool may_fail = type.oneof_decl_count() > 0;
     bool fails = may_fail && (rpc.bound ? step.round().last : dice % (rpc.name == "Try" ? 2 : 5) == 0);
     if (has_effects) {
-      reverse_calls(rpc, step);
+      if (undone != nullptr) reverse(step, runtime::string_field(*undone, "path"));
       if (!fails && (rpc.kind == v1::COMPENSATABLE || rpc.kind == v1::PIVOT))
         fails = !charge(step, (may_fail ? "charge or decline " : "charge ") + path);
       if (rpc.kind == v1::OBSERVER || (rpc.kind != v1::COMPENSATION && dice / 7 % 2 == 0)) mail(step, "mail " + path);
-      if (!writes_first) effects_->write(step, path);
+      if (writes && !writes_first) effects_->write(step, path);
     }
     identify(*outcome->GetReflection()->MutableMessage(outcome.get(), type.field(fails ? 1 : 0)), id, path);
     for (auto items = rpc.fan_out().empty() ? 0 : dice % 4; items > 0; --items)
@@ -99,11 +124,6 @@ class RandomParticipant final : public OfContract<Participant> {
                path + "#" + std::to_string(items));
     return outcome;
   }
-
- private:
-  struct NoState final : Aggregate {
-    void apply(const pb::Message&) override {}
-  };
 
   static const pb::Message& first_event(const pb::Message& input) {
     std::vector<const pb::FieldDescriptor*> fields;
@@ -114,28 +134,17 @@ class RandomParticipant final : public OfContract<Participant> {
 
   // The plain recipe, with no regard for rounds, items, races or repetitions.
   bool charge(Step& step, const std::string& request) const {
-    return step.outside(request,
-                        [&](const std::string& key) { return effects_->provider.charge(at_account(key), request, 1); });
+    return step.call(request, [&](const std::string& key) { return effects_->provider.charge(key, request, 1); });
   }
   void mail(Step& step, const std::string& request) const {
-    static_cast<void>(step.outside(request, [&](const std::string& key) {
-      effects_->provider.send(at_account(key), request);
-      return true;
-    }));
+    step.call(request, [&](const std::string& key) { effects_->provider.send(key, request); });
   }
-  void reverse_calls(const contract::Step& rpc, Step& step) const {
-    for (const auto& undone : declared_.steps) {
-      if (undone.compensated_by != rpc.name) continue;
-      for (const auto& call : step.calls(undone.name))
-        if (call.request.starts_with("charge"))
-          static_cast<void>(step.outside("reverse " + call.key, [&](const std::string& key) {
-            effects_->provider.reverse(at_account(key), at_account(call.key));
-            return true;
-          }));
-    }
+  void reverse(Step& step, const std::string& path) const {
+    step.call("reverse " + path, [&](const std::string& key) {
+      const bool may_have_failed = entry_of(effects_->provider, "charge or decline " + path).has_value();
+      reverse_charge(effects_->provider, key, (may_have_failed ? "charge or decline " : "charge ") + path);
+    });
   }
-  /// Participants have steps of the same name, so each has its own account at the provider.
-  std::string at_account(const std::string& key) const { return key + "@" + declared_.name; }
 
   const contract::Participant& declared_;
   const Effects* effects_;

@@ -8,7 +8,7 @@ CardNetwork::CardNetwork() {
   server_.Post("/charges/(.+)", [this](const auto& request, auto& response) { charge(request, response); });
   server_.Delete("/charges/(.+)", [this](const auto& request, auto& response) {
     const std::scoped_lock lock(mutex_);
-    const auto found = cents_by_key_.find(request.matches[1]);
+    const auto found = cents_by_key_.find(key_by_order_[request.matches[1]]);
     response.set_content(std::to_string(found == cents_by_key_.end() ? 0 : found->second), "text/plain");
     if (found != cents_by_key_.end()) cents_by_key_.erase(found);
   });
@@ -25,6 +25,7 @@ void CardNetwork::charge(const httplib::Request& request, httplib::Response& res
   const std::scoped_lock lock(mutex_);
   const std::string key = request.matches[1];
   const std::int64_t cents = std::stoll(request.get_param_value("cents"));
+  key_by_order_[request.get_param_value("order")] = key;
   if (held_)
     on_their_way_.try_emplace(key, cents);
   else

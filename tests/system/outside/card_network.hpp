@@ -12,8 +12,8 @@ namespace shop::outside {
 
 /// Somebody else's service behind HTTP, which keeps no promise but one: a key is charged once, and can be asked for.
 ///
-///   POST /charges/KEY?cents=N   charges, and answers how much was charged by this key
-///   DELETE /charges/KEY         gives back what was charged by it, if anything
+///   POST /charges/KEY?order=ID&cents=N   charges, and answers how much was charged by this key
+///   DELETE /charges/ID                   gives back the order's latest charge, if any
 ///
 /// A charge that is late or held up gets a status 504 at once, as from a gateway that has given up on it.
 class CardNetwork {
@@ -36,6 +36,7 @@ class CardNetwork {
 
   mutable std::mutex mutex_;
   std::map<std::string, std::int64_t> cents_by_key_;
+  std::map<std::string, std::string> key_by_order_;
   std::map<std::string, std::int64_t> on_their_way_;
   int charges_ = 0;
   bool late_ = false;

@@ -15,23 +15,17 @@ bool is_answered(const httplib::Result& result) { return result && result->statu
 
 }  // namespace
 
-void CardPayment::charge(const std::string& key, std::uint64_t cents) const {
-  if (!is_answered(card_network(port_).Post("/charges/" + key + "?cents=" + std::to_string(cents))))
+void CardPayment::charge(const std::string& key, const std::string& order, std::uint64_t cents) const {
+  if (!is_answered(card_network(port_).Post("/charges/" + key + "?order=" + order + "&cents=" + std::to_string(cents))))
     throw quadrille::Unknown("the charge " + key);
 }
 
-void CardPayment::give_back(const std::string& key) const {
-  if (!is_answered(card_network(port_).Delete("/charges/" + key))) throw quadrille::Unknown("the refund of " + key);
+void CardPayment::give_back(const std::string& order) const {
+  if (!is_answered(card_network(port_).Delete("/charges/" + order))) throw quadrille::Unknown("the refund of " + order);
 }
 
-payment::v1::AuthorizeOutcome CardPayment::authorize(const order::v1::OrderPlaced& placed, const Payment& payment,
-                                                     quadrille::Step& step) {
-  if (payment.stage != Stage::none) {
-    // Given up while a charge was unknown: it may have come through since.
-    if (payment.stage == Stage::voided) give_back(step.idempotency_key());
-    return step.already_recorded();
-  }
-  charge(step.idempotency_key(), placed.amount_cents());
+payment::v1::AuthorizeOutcome CardPayment::authorize(const order::v1::OrderPlaced& placed, Step& step) {
+  step.call("charge", [&](const std::string& key) { charge(key, step.key(), placed.amount_cents()); });
   payment::v1::AuthorizeOutcome outcome;
   outcome.mutable_authorized()->set_customer_id(placed.customer_id());
   outcome.mutable_authorized()->set_amount_cents(placed.amount_cents());
@@ -40,23 +34,20 @@ payment::v1::AuthorizeOutcome CardPayment::authorize(const order::v1::OrderPlace
   return outcome;
 }
 
-payment::v1::LapseOutcome CardPayment::lapse(const quadrille::v1::Timer&, const Payment&, quadrille::Step&) {
+payment::v1::LapseOutcome CardPayment::lapse(const quadrille::v1::Timer&, Step&) {
   payment::v1::LapseOutcome outcome;
   outcome.mutable_settled();
   return outcome;
 }
 
-payment::v1::VoidOutcome CardPayment::void_(const inventory::v1::StockRefused& refused, const Payment& payment,
-                                            quadrille::Step& step) {
-  if (payment.stage != Stage::none && payment.stage != Stage::authorized) return step.already_recorded();
-  give_back(quadrille::key_of_call(step, "Authorize"));
+payment::v1::VoidOutcome CardPayment::void_(const inventory::v1::StockRefused& refused, Step& step) {
+  step.call("refund", [&](const std::string&) { give_back(step.key()); });
   payment::v1::VoidOutcome outcome;
   outcome.mutable_voided()->set_reason(refused.reason());
   return outcome;
 }
 
-payment::v1::CaptureOutcome CardPayment::capture(const inventory::v1::StockReserved& reserved, const Payment&,
-                                                 quadrille::Step&) {
+payment::v1::CaptureOutcome CardPayment::capture(const inventory::v1::StockReserved& reserved, Step&) {
   payment::v1::CaptureOutcome outcome;
   outcome.mutable_captured()->set_item(reserved.item());
   outcome.mutable_captured()->set_quantity(reserved.quantity());

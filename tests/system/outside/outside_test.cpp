@@ -17,7 +17,6 @@ using namespace std::chrono_literals;
 using quadrille::testing::Choreography;
 using quadrille::testing::SagaState;
 using ::testing::Contains;
-using ::testing::Not;
 
 class OutsideCall : public ::testing::Test {
  protected:
@@ -60,22 +59,24 @@ TEST_F(OutsideCall, ThatWasNeverAnsweredIsTakenBackWithTheSaga) {
   cards.answer_late(false);
   shop.back("payment").advance(1h);
   shop.expect_state(saga, SagaState::cancelled);
-  EXPECT_THAT(shop.said(saga), Not(Contains("payment.PaymentAuthorized")));
+  EXPECT_THAT(shop.said(saga), Contains("payment.PaymentVoided"));
   EXPECT_EQ(cards.charges(), 1);
   EXPECT_EQ(cards.charged(), 0);
 }
 
-TEST_F(OutsideCall, ThatComesThroughAfterTheSagaWasUndoneIsUndoneToo) {
+TEST_F(OutsideCall, ThatComesThroughAfterTheSagaHasGivenUpIsUndoneToo) {
   cards.hold_up(true);
   const auto saga = place();
-  // The compensation comes first, and finds nothing to give back.
+  // The compensation is due first, and has to wait for the charge.
   shop.away("payment").advance(16min).fail("payment", "Authorize", 1).back("payment");
-  shop.expect_state(saga, SagaState::cancelled);
+  EXPECT_THAT(shop.said(saga), Contains("inventory.StockRefused"));
+  EXPECT_THAT(shop.said(saga), ::testing::Not(Contains("payment.PaymentVoided")));
   EXPECT_EQ(cards.charged(), 0);
   cards.hold_up(false);  // a late success
   EXPECT_EQ(cards.charged(), 300);
   shop.advance(1h);
-  EXPECT_EQ(cards.charged(), 0) << "the step whose call was unknown asks once more, and gives it back";
+  shop.expect_state(saga, SagaState::cancelled);
+  EXPECT_EQ(cards.charged(), 0) << "the step whose call was unknown asks once more, and is then compensated";
 }
 
 }  // namespace

@@ -1,5 +1,4 @@
 // Steps whose SQL and counted resources are deferred to a shared transaction.
-#include "kiosk/kiosk.quadrille.hpp"
 #include "ports/pipeline.hpp"
 #include "ports/step_sql.hpp"
 #include "postgres/postgres_store.hpp"
@@ -139,13 +138,6 @@ TEST_F(DeferredSql, NoCallAndNoEndlessLoopFollowsFromAnAssumedRow) {
     return true;
   });
   EXPECT_EQ(calls, 0);
-}
-
-TEST_F(DeferredSql, AnOlderBaseClassGetsNoAssumedRow) {
-  std::atomic<std::size_t> rows = 0;
-  sell<kiosk::KioskSteps<>::WithRules>(
-      [&](Step& step, int) { return (rows += step.query("DELETE FROM sales RETURNING 1").size()) == 0; });
-  EXPECT_EQ(rows, 0U);
 }
 
 TEST_F(DeferredSql, StepsWithATriggerShareNoNotificationAndNoLock) {

@@ -69,13 +69,16 @@ TEST_F(RealDesigns, PaymentByWebhook) {
   ASSERT_TRUE(records("checkout", "PageOpened", sagas));
   // One timeout in five races its payment.
   sql("checkout", "UPDATE quadrille.deadlines SET due_at = now() + key::int * interval '3 ms' WHERE key::int % 5 = 0");
-  std::atomic<int> paid = 0;
   with_kills([&](int number, int instance) {
-    if (number % 10 == 0) return;
-    const auto status = pay(std::to_string(number), "e" + std::to_string(number), instance).status;
-    EXPECT_TRUE(status == 201 || (status == 410 && number % 5 == 0)) << status;
-    paid += status == 201 ? 1 : 0;
+    if (number % 10 != 0) EXPECT_EQ(pay(std::to_string(number), "e" + std::to_string(number), instance).status, 200);
   });
+  ASSERT_TRUE(records("checkout", "Paid|Expired", sagas));
+  const auto paid = events("checkout", "Paid");
+  EXPECT_EQ(sql("checkout", "SELECT count(*) FROM quadrille.events WHERE type = 'seats.Expired' AND key::int % 5 <> 0"), 0);
+  // A payment that has lost its race is parked, so that an operator refunds it.
+  const auto late = sagas - sagas / 10 - paid;
+  EXPECT_TRUE(eventually([&] { return sql("checkout", "SELECT count(*) FROM quadrille.waiting WHERE stuck") == late; }));
+  sql("checkout", "DELETE FROM quadrille.waiting WHERE stuck");
   expect_all_ended("hall", "Sold|Freed");
   EXPECT_EQ(total("hall", "seats"), 2000 - 2 * paid);
   EXPECT_EQ(sql("checkout", "SELECT count(*) FROM quadrille.deadlines"), 0);

@@ -24,7 +24,6 @@ class Interfaces : public PatternSystem {
 TEST_F(Interfaces, WebhookAnswersAndPreferWait) {
   start({"hall", "checkout"});
   supply("hall", "('seats', 10)");
-  EXPECT_EQ(pay("a/b c", "1").status, 404);
   const json booking{{"id", "a/b c"}, {"count", 2}};
   const auto first = post("hall", "/Hold", booking, {{"Prefer", "wait=1"}});
   EXPECT_EQ(json::parse(first.body)["state"], "RUNNING");
@@ -33,15 +32,14 @@ TEST_F(Interfaces, WebhookAnswersAndPreferWait) {
   ASSERT_TRUE(records("checkout", "PageOpened", 1));
   EXPECT_EQ(post("checkout", "/paid", {{"id", "1"}}, {{"X-Signature", "wrong"}}).status, 401);
   EXPECT_EQ(pay("a/b c", "").status, 400);
-  EXPECT_EQ(json::parse(pay("a/b c", "1").body)["saga_id"], json::parse(first.body)["saga_id"]);
-  EXPECT_TRUE(pay("a/b c", "1").has_header("Idempotency-Replayed"));
-  EXPECT_EQ(pay("a/b c", "2").status, 200);
+  for (int time = 0; time < 2; ++time) EXPECT_EQ(pay("a/b c", "1").status, 200);
   EXPECT_EQ(json::parse(post("hall", "/Hold", booking, {{"Prefer", "wait=30"}}).body)["event"], "seats.Sold");
   httplib::Client client("http://" + system_->http("hall"));
   client.set_read_timeout(100);
   const auto state = client.Get(first.get_header_value("Location"));
   ASSERT_TRUE(state);
   EXPECT_THAT(state->body, HasSubstr("COMPLETED"));
+  EXPECT_EQ(events("checkout", "Paid"), 1);
 }
 
 TEST_F(Interfaces, HealthNamesAMissingExternalStreamAndImportsFollowItsSuccessor) {
@@ -168,7 +166,7 @@ TEST_F(Interfaces, CallsForOneAggregateNeverOverlap) {
   struct Calling : credit::Customers {
     std::atomic<int> running = 0;
     credit::TakeOutcome take(const credit::Opened& order, Step& step, const credit::Customer& customer) override {
-      static_cast<void>(step.idempotency_key());
+      step.call("check the customer", [](const std::string&) {});
       EXPECT_EQ(++running, 1);
       std::this_thread::sleep_for(30ms);
       --running;
@@ -194,7 +192,7 @@ TEST_F(Interfaces, AHoldThatOutlivesItsSagaExpiresEarly) {
   runtime.start();
   runtime.submit("Hold", make<seats::BookSeats>("id: 'open' count: 1"), "1");
   const auto receipt = runtime.submit("Hold", make<seats::BookSeats>("id: 'sold' count: 2"), "2");
-  ASSERT_TRUE(eventually([&] { return pay("sold", "1").status == 201; }));
+  ASSERT_EQ(pay("sold", "1").status, 200);
   ASSERT_TRUE(runtime.wait(receipt, 2min));
   EXPECT_EQ(sql("hall", "SELECT sum(amount) FROM quadrille.holds WHERE expires_at < now() + interval '2 minutes'"), 2);
 }

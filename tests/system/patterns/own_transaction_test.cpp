@@ -1,5 +1,4 @@
 // Steps whose SQL needs a transaction of its own, and steps that run again.
-#include "kiosk/kiosk.quadrille.hpp"
 #include "postgres/postgres_store.hpp"
 #include "system/patterns/scripted_sales.hpp"
 
@@ -70,10 +69,10 @@ TEST_F(OwnTransaction, DoesNotCommitAMessageThatRetentionHasExpired) {
   EXPECT_THROW(commit(20), Error);
 }
 
-TEST_F(OwnTransaction, OlderClassRunsNoCodeAfterARejectedWrite) {
+TEST_F(OwnTransaction, StepRunsNoCodeAfterARejectedWrite) {
   sql("kiosk", "ALTER TABLE sales ADD CHECK (id % 2 = 0)");
   std::atomic<int> wrong = 0;
-  sell<kiosk::KioskSteps<>::WithRules>([&](Step& step, int sale) {
+  sell([&](Step& step, int sale) {
     try {
       step.query("INSERT INTO sales VALUES ($1)", sale);
     } catch (const SqlError&) {
@@ -84,7 +83,6 @@ TEST_F(OwnTransaction, OlderClassRunsNoCodeAfterARejectedWrite) {
   });
   EXPECT_EQ(wrong, 0);
   EXPECT_EQ(events("kiosk", "Charged"), sales / 2);
-  EXPECT_GE(counted("step_own_transactions_total", "older_class"), sales);
 }
 
 TEST_F(OwnTransaction, DiscardedRunLeavesNoLineInTheLog) {

@@ -26,7 +26,7 @@ quadrille::Edge route(const std::string& step, quadrille::Edge edge = {}) {
 quadrille::Edge provider_route(const std::string& secret) {
   using namespace seats;
   quadrille::Edge edge;
-  edge.webhook<ConfirmPayment>("/paid", "Confirm", {.id = "id", .data = "data.object", .verify = signed_with(secret)});
+  edge.notice<ConfirmPayment>("/paid", "Confirm", {.id = "id", .data = "data.object", .verify = signed_with(secret)});
   return edge;
 }
 
@@ -58,7 +58,7 @@ struct KioskOverHttp : kiosk::Kiosk {
 
 quadrille::Edge fair_routes() {
   auto edge = route<fair::OrderTickets>("Order");
-  edge.webhook<fair::ConfirmVisit>("/confirmed", "Confirm",
+  edge.notice<fair::ConfirmVisit>("/confirmed", "Confirm",
                                    {.id = "id", .data = "data", .verify = [](const auto&) { return true; }});
   return edge;
 }

@@ -71,9 +71,10 @@ TEST_F(RealCalls, TheLedgerMatchesTheSagasDespiteLostAnswersAndKills) {
   EXPECT_GT(events("fair", "Repeated"), 0);
   EXPECT_EQ(provider_.balance(),
             events("fair", "Confirmed") * (fair::ticket_cents + 2 * fair::seat_cents + fair::deposit_cents));
-  EXPECT_THAT(provider_.violations([&](const std::string& saga) {
+  EXPECT_THAT(provider_.violations([&](const std::string& key) {
     return sql("fair",
-               "SELECT count(*) FROM quadrille.events WHERE type = 'fair.Confirmed' AND saga_id = '" + saga + "'") > 0
+               "SELECT count(*) FROM quadrille.calls c JOIN quadrille.events e ON e.key = c.aggregate COLLATE \"C\" "
+               "WHERE type = 'fair.Confirmed' AND name = '" + key + "'") > 0
                ? SagaState::completed
                : SagaState::cancelled;
   }),
@@ -87,7 +88,8 @@ TEST_F(RealCalls, AnUnknownCallIsShownAndSettled) {
   prepare_fair(true);
   start({"fair", "tracker"});
   const std::string saga = json::parse(post("fair", "/Order", {{"id", "a"}}).body).at("saga_id");
-  const auto key = saga + ":Pay:do";
+  ASSERT_TRUE(eventually([&] { return entry_of(provider_, "ticket, try 1 of a").has_value(); }));
+  const auto key = entry_of(provider_, "ticket, try 1 of a").value_or(FakeProvider::Entry{}).key;
   const auto shows = [&](const std::string& service, const std::string& path, const std::string& text) {
     return eventually([&] {
       const auto answer = httplib::Client("http://" + system_->http(service)).Get(path);

@@ -59,7 +59,7 @@ class RealStage final : public Stage {
     EXPECT_TRUE(google::protobuf::util::MessageToJsonString(*command.message, &body).ok());
     httplib::Client client("127.0.0.1", instance.port);
     client.set_read_timeout(100);
-    const auto answer = client.Post((command.via == Via::webhook ? "/hook/" : "/") + command.step,
+    const auto answer = client.Post((command.via == Via::notice ? "/hook/" : "/") + command.step,
                                     {{"Idempotency-Key", command.idempotency_key}}, body, "application/json");
     if (answer && answer->status < 300) return Answer::accepted;
     return !answer || (answer->status != 404 && answer->has_header("Retry-After")) ? Answer::send_again
@@ -124,7 +124,7 @@ class RealStage final : public Stage {
     for (const auto& step : declared.steps) {
       if (step.start != contract::Start::command) continue;
       edge.command<v1::Nothing>("/" + step.name, step.name);
-      edge.webhook<v1::Nothing>("/hook/" + step.name, step.name,
+      edge.notice<v1::Nothing>("/hook/" + step.name, step.name,
                                 {.id = "header:Idempotency-Key", .verify = [](const auto&) { return true; }});
     }
     // Edge takes only generated message types.
@@ -134,6 +134,9 @@ class RealStage final : public Stage {
         return std::unique_ptr<google::protobuf::Message>(prototype->New());
       };
     }
+    for (const auto& route : edge.notices())
+      const_cast<Edge::NoticeRoute&>(route).command =
+          factory.GetPrototype(participant.contract().FindMethodByName(route.step)->input_type());
     return edge;
   }
 

@@ -23,8 +23,7 @@ class ScriptedSales : public PatternSystem {
     sql("kiosk", statements + "; GRANT ALL ON ALL TABLES IN SCHEMA public TO PUBLIC");
   }
 
-  template <class Base>
-  struct Scripted : Base {
+  struct Scripted : kiosk::steps::Kiosk {
     kiosk::Opened open(const kiosk::OpenSale& sale, Step& step) override {
       if (on_open) on_open(step, std::stoi(sale.id()));
       return {};
@@ -32,11 +31,11 @@ class ScriptedSales : public PatternSystem {
     kiosk::Refunded refund(const kiosk::SoldOut&, Step&) override { return {}; }
     kiosk::Mailed mail(const kiosk::Shipped&, Step&) override { return {}; }
     kiosk::Returned take_back(const kiosk::ReturnItem&, Step&) override { return {}; }
-    typename Base::ChargeResult charge(const kiosk::Opened& sale, Step& step) override {
+    ChargeResult charge(const kiosk::Opened& sale, Step& step) override {
       if (on_charge(step, std::stoi(sale.id()))) return kiosk::Charged{};
       return kiosk::Declined{};
     }
-    typename Base::ShipResult ship(const kiosk::Charged&, Step&) override { return kiosk::SoldOut{}; }
+    ShipResult ship(const kiosk::Charged&, Step&) override { return kiosk::SoldOut{}; }
     Code on_open;
     Code on_charge;
   };
@@ -61,9 +60,8 @@ class ScriptedSales : public PatternSystem {
 
   /// Runs the code as step Charge for a few sales, and then for the others at once. The sales go to the instances in
   /// turn. `metrics_` gets those of one instance.
-  template <class Base = kiosk::steps::Kiosk>
   void sell(const Code& code, const Code& on_open = {}, int instances = 1) {
-    Scripted<Base> service;
+    Scripted service;
     service.on_charge = code;
     service.on_open = on_open;
     std::list<Runtime> runtimes;

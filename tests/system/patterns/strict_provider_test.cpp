@@ -98,25 +98,19 @@ TEST_F(StrictProvider, TheLedgerMatchesOnceTheListedCallsAreSettled) {
   EXPECT_THAT(provider_.violations(state_of), ::testing::IsEmpty());
 }
 
-TEST_F(StrictProvider, ARefundStopsIfARestoreHasLostTheRecordOfItsCharge) {
+TEST_F(StrictProvider, ARefundIsMadeAlthoughARestoreHasLostTheRecordOfItsCharge) {
   provider_.inject([](const std::string&, const std::string& request) {
     return request.starts_with("parcel") ? throw Error(Disposition::park, "no carrier") : FakeProvider::Fault::none;
   });
   start({"kiosk"});
-  const std::string saga = json::parse(post("kiosk", "/open", {{"id", "a"}}).body).at("saga_id");
+  post("kiosk", "/open", {{"id", "a"}});
   ASSERT_TRUE(records("kiosk", "StepStuck", 1));
   sql("kiosk", "DELETE FROM quadrille.calls");
   sql("kiosk", "UPDATE quadrille.deadlines SET due_at = now()");
   ASSERT_TRUE(records("kiosk", "SoldOut", 1));
   operate({"parked", "retry", "--participant", "kiosk", "--all", "--class", "business", "--why", "lapsed"});
-  ASSERT_TRUE(records("kiosk", "StepStuck", 2));
-  EXPECT_EQ(events("kiosk", "Refunded"), 0);
-  EXPECT_TRUE(eventually([&] {
-    return operate({"calls", "settle", "--participant", "kiosk", "--key", saga + ":Charge:do", "--dismiss", "--why",
-                    "refunded by hand"})
-               .exit_code == 0;
-  }));
   EXPECT_TRUE(records("kiosk", "Refunded", 1));
+  EXPECT_EQ(provider_.balance(), 0);
 }
 
 TEST_F(StrictProvider, AStepKeepsItsTransactionDuringACallUnlessItHasOnlyRead) {

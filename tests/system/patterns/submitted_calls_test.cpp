@@ -15,7 +15,7 @@ class SubmittedCalls : public RealCalls {
       ask(step, "charge", "own charge", 100);
       if (busy)
         static_cast<void>(
-            step.outside("own mail of a", [](const auto&) -> bool { throw Error(Disposition::retry, "429"); }));
+            step.call("own mail of a", [](const auto&) -> bool { throw Error(Disposition::retry, "429"); }));
       ask(step, "send", "own mail");
       return {};
     }

@@ -175,11 +175,12 @@ TEST_F(PatternTools, RecoverRestoresWaitsButNotCancelledTimeouts) {
   start({"checkout"});
   for (const auto* id : {"paid", "open"}) post("hall", "/Hold", {{"id", id}, {"count", 1}});
   ASSERT_TRUE(records("checkout", "PageOpened", 2));
-  ASSERT_EQ(pay("paid", "1").status, 201);
+  ASSERT_EQ(pay("paid", "1").status, 200);
+  ASSERT_TRUE(records("checkout", "Paid", 1));
   restore("seats", "checkout");
   EXPECT_EQ(sql("checkout", "SELECT count(*) FROM quadrille.deadlines"), 1);
   EXPECT_EQ(pay("paid", "1").status, 200);
-  EXPECT_EQ(pay("open", "2").status, 201);
+  EXPECT_EQ(pay("open", "2").status, 200);
   EXPECT_TRUE(records("hall", "Sold", 2));
   expect_conforming("seats");
 }

@@ -21,6 +21,15 @@ class BranchingCalls : public OutsideCalls {
     return std::ranges::count(unknown(), what + " of a", &CallRecord::request) > 0;
   }
   std::string key_of(const std::string& what) { return keys_[what + " of a"].at(0); }
+  /// The resend of a donation that has reversed its charge is not booked until an operator has dismissed its calls.
+  void expect_a_new_charge_only_after_a_dismissal() {
+    EXPECT_GE(give(), 400);
+    EXPECT_FALSE(store().begin()->quantities().find("donations"));
+    for (const auto& call : unknown()) EXPECT_TRUE(acts().settle_call(call.key(), std::nullopt));
+    world_.advance(1min);
+    EXPECT_EQ(give(), 200);
+    EXPECT_EQ(provider_.balance(), 100);
+  }
 };
 
 TEST_F(BranchingCalls, AReceiptDoesNotTakeTheKeyOfAFallbackCharge) {
@@ -36,13 +45,11 @@ TEST_F(BranchingCalls, AReceiptDoesNotTakeTheKeyOfAFallbackCharge) {
   order();
   unanswered_.clear();
   world_.advance(1min);
-  ASSERT_TRUE(acts().retry(stuck().message_id));
-  world_.advance(1min);
-  EXPECT_EQ(count("Paid"), 0U) << "it waits for an operator, also in a later attempt";
-  provider_.reverse("by hand", key_of("card two"));
-  EXPECT_TRUE(settle(key_of("card two"), std::nullopt));
   EXPECT_EQ(count("Paid"), 1U);
   EXPECT_EQ(standing("receipt"), 1U);
+  EXPECT_NE(key_of("receipt"), key_of("card two"));
+  EXPECT_EQ(standing("card two"), 1U);
+  EXPECT_TRUE(is_listed("card one"));
 }
 
 TEST_F(BranchingCalls, ASecondCardDoesNotTakeTheKeyOfAReceiptAfterAnOperatorsDecline) {
@@ -69,9 +76,9 @@ TEST_F(BranchingCalls, ASecondCardIsNotBookedWithTheAnswerOfAReceipt) {
       service_.ask(step, "send", "receipt");
     else if (!service_.ask(step, "charge", "card two", 100))
       throw Error(Disposition::park, "declined");
-    if (gives_up) throw NotYet("the capture is pending");
+    if (gives_up) throw Error(Disposition::park, "sold out");
   };
-  EXPECT_EQ(give(), 503);
+  EXPECT_EQ(give(), 422);
   gives_up = false;
   provider_.reverse("by hand", key_of("card one"));
   EXPECT_TRUE(settle(key_of("card one"), "0"));
@@ -85,7 +92,7 @@ TEST_F(BranchingCalls, AChargeDoesNotTakeTheKeyOfTheChargeForAnEarlierQuote) {
   std::int64_t price = 100;
   std::int64_t booked = 0;
   service_.instead_of_pay = [&](Step& step) {
-    booked = step.outside("quote", [&](const std::string&) { return price; });
+    booked = step.read("quote", [&] { return price; });
     service_.ask(step, "charge", "ticket for " + std::to_string(booked), booked);
     if (std::exchange(price, 120) == 100) throw NotYet("the capture is pending");
   };
@@ -103,9 +110,7 @@ TEST_F(BranchingCalls, AResendDoesNotBookAChargeThatItsDeclinedCommandHasReverse
   service_.on_give = [&](Step& step, std::int64_t) {
     service_.ask(step, "charge", "gift", 100);
     if (in_stock) return;  // stands for the state, or for a counted resource
-    const auto charge = step.idempotency_key();
-    static_cast<void>(
-        step.outside("cancel " + charge, [&](const std::string& key) { return provider_.reverse(key, charge), true; }));
+    service_.reverse(step, "gift");
     throw Error(Disposition::park, "sold out");
   };
   unanswered_ = "gift";
@@ -114,8 +119,7 @@ TEST_F(BranchingCalls, AResendDoesNotBookAChargeThatItsDeclinedCommandHasReverse
   world_.advance(1min);  // the participant repeats the command, which declines
   EXPECT_EQ(provider_.ledger().at(0).reversals, 1U);
   in_stock = true;
-  EXPECT_EQ(give(), 200);
-  EXPECT_EQ(provider_.balance(), 100);
+  expect_a_new_charge_only_after_a_dismissal();
 }
 
 TEST_F(BranchingCalls, APivotThatDeclinesAfterACaughtErrorLetsItsSagaEnd) {
@@ -154,87 +158,26 @@ TEST_F(BranchingCalls, LongRequestsDifferByTheirEnds) {
   int runs = 0;
   service_.instead_of_pay = [&](Step& step) {
     const auto request = std::string(2000, 'x') + std::to_string(++runs);
-    EXPECT_EQ(step.outside(request, [&](const std::string&) { return runs; }), runs);
+    EXPECT_EQ(step.call(request, [&](const std::string&) { return runs; }), runs);
     if (runs == 1) throw std::runtime_error("a bug");
   };
   order();
   world_.advance(1min);
   EXPECT_EQ(runs, 2);
+  EXPECT_NE(stuck().reason.find("makes another call first"), std::string::npos) << stuck().reason;
 }
 
-/// Also with requests that contain a timestamp.
-class RepeatedCalls : public BranchingCalls {
- protected:
-  int clock_ = 0;
-  bool stamped(Step& step, const std::string& what) {
-    return step.outside(what + " at " + std::to_string(++clock_),
-                        [&](const std::string& key) { return provider_.charge(key, what + " of a", 100); });
-  }
-  /// The next requests for `what` meet these faults.
-  void script(const std::string& what, std::vector<Fault> faults) {
-    provider_.inject([=](const std::string&, const std::string& request) mutable {
-      if (!request.starts_with(what) || faults.empty()) return Fault::none;
-      const auto fault = faults.front();
-      faults.erase(faults.begin());
-      return fault;
-    });
-  }
-  int confirm() { return send("Confirm", make<fair::ConfirmVisit>("id: 'a' comes: true"), "yes").status; }
-};
-
-TEST_F(RepeatedCalls, ATimestampKeepsItsKeyAfterADismissal) {
-  script("ticket", std::vector(1000, Fault::lose_request));
-  service_.instead_of_pay = [&](Step& step) { stamped(step, "ticket"); };
-  order();
-  world_.advance(1min);
-  ASSERT_EQ(standing("ticket"), 0U);
-  script("ticket", {Fault::lose_answer, Fault::lose_answer, Fault::lose_answer});
-  EXPECT_TRUE(settle(unknown().at(0).key(), std::nullopt));
-  world_.advance(10min);
-  EXPECT_EQ(standing("ticket"), 1U);
-  EXPECT_EQ(count("Paid"), 1U);
-}
-
-TEST_F(RepeatedCalls, ATimestampKeepsItsKeyAfterADeclinedPivot) {
-  order();
-  service_.after_confirm = [&](Step& step) {
-    if (!stamped(step, "fee")) throw Error(Disposition::park, "declined");
-  };
-  script("fee", {Fault::decline, Fault::lose_answer});
-  service_.provider = [](auto&&...) { return true; };
-  EXPECT_EQ(confirm(), 422);
-  EXPECT_EQ(confirm(), 503);
-  world_.advance(1h);
-  EXPECT_EQ(standing("fee"), 1U);
-  EXPECT_EQ(count("Confirmed"), 1U);
-}
-
-TEST_F(RepeatedCalls, AFreshTokenDoesNotDoubleAChargeWithATimestamp) {
-  int runs = 0;
-  service_.instead_of_pay = [&](Step& step) {
-    ++runs;
-    static_cast<void>(step.outside("token", [&](const std::string&) { return runs; }));
-    stamped(step, "ticket");
-    if (runs < 4) throw NotYet("the capture is pending");
-  };
-  order();
-  world_.advance(10min);
-  EXPECT_EQ(standing("ticket"), 1U);
-}
-
-TEST_F(RepeatedCalls, ADeclineWithACaughtUnknownDoesNotBookItsReversedCharge) {
+TEST_F(BranchingCalls, ADeclineWithACaughtUnknownDoesNotBookItsReversedCharge) {
   bool in_stock = false;
   service_.on_give = [&](Step& step, std::int64_t) {
     service_.ask(step, "charge", "gift", 100);
     try {
       service_.ask(step, "send", "notice");
     } catch (const Unknown&) {
-      EXPECT_FALSE(in_stock);
+      EXPECT_EQ(keys_["gift of a"].size(), 1U) << "only the first charge has a lost notice";
     }
     if (in_stock) return;
-    const auto charge = step.idempotency_key();
-    static_cast<void>(
-        step.outside("cancel " + charge, [&](const std::string& key) { return provider_.reverse(key, charge), true; }));
+    service_.reverse(step, "gift");
     throw Error(Disposition::park, "sold out");
   };
   unanswered_ = "notice";
@@ -242,51 +185,15 @@ TEST_F(RepeatedCalls, ADeclineWithACaughtUnknownDoesNotBookItsReversedCharge) {
   unanswered_.clear();
   in_stock = true;
   world_.advance(1min);
-  EXPECT_EQ(give(), 200);
-  EXPECT_EQ(provider_.balance(), 100);
+  expect_a_new_charge_only_after_a_dismissal();
 }
 
-TEST_F(RepeatedCalls, ADeclineWithABareKeyDoesNotBookItsReversedCharge) {
-  bool in_stock = false;
-  service_.on_give = [&](Step& step, std::int64_t) {
-    const auto key = step.idempotency_key();
-    EXPECT_TRUE(provider_.charge(key, "gift of a", 100));
-    if (in_stock) return;
-    provider_.reverse(key + ":cancel", key);
-    throw Error(Disposition::park, "sold out");
-  };
-  EXPECT_EQ(give(), 422);
-  in_stock = true;
-  EXPECT_EQ(give(), 200);
-  EXPECT_EQ(provider_.balance(), 100);
-}
-
-TEST_F(RepeatedCalls, AChargeWithABareKeyIsListedAfterNotYet) {
-  service_.on_give = [&](Step& step, std::int64_t) {
-    EXPECT_TRUE(provider_.charge(step.idempotency_key(), "gift of a", 100));
-    throw NotYet("the capture is pending");
-  };
-  EXPECT_EQ(give(), 503);
-  world_.advance(1h);
-  EXPECT_EQ(unknown().size(), 1U);
-}
-
-TEST_F(RepeatedCalls, AChargeWithABareKeyIsListedAfterATimeoutOfItsClient) {
-  service_.on_give = [&](Step& step, std::int64_t) {
-    EXPECT_TRUE(provider_.charge(step.idempotency_key(), "gift of a", 100));
-    throw std::runtime_error("read timeout");
-  };
-  EXPECT_GE(give(), 400);
-  world_.advance(1h);
-  EXPECT_EQ(unknown().size(), 1U);
-}
-
-TEST_F(RepeatedCalls, TwoKindsOfErrorAreDifferentAnswers) {
+TEST_F(BranchingCalls, TwoKindsOfErrorAreDifferentAnswers) {
   int runs = 0;
   service_.instead_of_pay = [&](Step& step) {
     ++runs;
     try {
-      static_cast<void>(step.outside("card one", [&](const std::string&) -> bool {
+      static_cast<void>(step.call("card one", [&](const std::string&) -> bool {
         throw Error(runs == 1 ? Disposition::retry : Disposition::park, runs == 1 ? "429" : "400");
       }));
     } catch (const Error& error) {
@@ -302,24 +209,21 @@ TEST_F(RepeatedCalls, TwoKindsOfErrorAreDifferentAnswers) {
   EXPECT_EQ(standing("card two"), count("Paid"));
 }
 
-TEST_F(RepeatedCalls, ADeclineAfterAChargeThatThrowsItsRefusalGivesNewKeys) {
+TEST_F(BranchingCalls, ADeclineAfterAChargeThatThrowsItsRefusalDoesNotBookIt) {
   bool funded = false;
   service_.on_give = [&](Step& step, std::int64_t) {
     service_.ask(step, "charge", "gift", 100);
-    const auto charge = step.idempotency_key();
     try {
-      static_cast<void>(step.outside(
+      static_cast<void>(step.call(
           "ship", [&](const std::string&) { return funded ? true : throw Error(Disposition::park, "400"); }));
     } catch (const Error&) {
-      static_cast<void>(step.outside("cancel " + charge,
-                                     [&](const std::string& key) { return provider_.reverse(key, charge), true; }));
+      service_.reverse(step, "gift");
       throw;
     }
   };
   EXPECT_GE(give(), 400);
   funded = true;
-  EXPECT_EQ(give(), 200);
-  EXPECT_EQ(provider_.balance(), 100);
+  expect_a_new_charge_only_after_a_dismissal();
 }
 
 }  // namespace

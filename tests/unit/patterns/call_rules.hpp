@@ -16,7 +16,7 @@ class CallRules : public ::testing::Test {
   struct Service : kiosk::Kiosk {
     std::function<void(Step&)> on_charge;
     std::function<void(Step&)> on_return;
-    std::function<void(Step&)> on_refund = [this](Step& step) { refund_all(step); };
+    std::function<void(Step&)> on_refund = [this](Step& step) { ask(step, "refund", step.key()); };
     bool declines = false;
     kiosk::Refunded refund(const kiosk::SoldOut&, Step& step) override {
       on_refund(step);

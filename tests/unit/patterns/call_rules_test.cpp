@@ -38,12 +38,11 @@ TEST(CallStatus, ChangesByThisTable) {
       EXPECT_EQ(runtime::status_after(before.at(i), event), after.at(i)) << static_cast<int>(event) << ", " << i;
 }
 
-std::vector<std::string> explore_kiosk(bool is_released, FakeProvider::Limits limits, std::size_t depth = 1) {
+std::vector<std::string> explore_kiosk(FakeProvider::Limits limits, std::size_t depth = 1) {
   const auto story = [&](quadrille::testing::Choreography& system, FakeProvider& fake) {
     fake.limit(limits);
     auto service = std::make_unique<kiosk::Kiosk>();
     service->provider = kiosk::provider_of(fake, fake);
-    service->is_released = is_released;
     system.add(std::move(service));
     for (const auto* sale : {"id: 'a' item: 'book'", "id: 'b' item: 'lamp'"}) system.when(make<kiosk::OpenSale>(sale));
   };
@@ -51,14 +50,13 @@ std::vector<std::string> explore_kiosk(bool is_released, FakeProvider::Limits li
 }
 
 TEST(CallExplorer, FindsNoFaultAgainstAStrictProvider) {
-  EXPECT_THAT(explore_kiosk(false, FakeProvider::strict()), IsEmpty());
-  EXPECT_THAT(explore_kiosk(true, {24h, 255, true, true, true}), IsEmpty());
+  EXPECT_THAT(explore_kiosk(FakeProvider::strict()), IsEmpty());
 }
 
 TEST(CallExplorer, FindsKeysThatAreTooLongAndWindowsThatAreTooWide) {
-  EXPECT_THAT(explore_kiosk(true, {.max_key_length = 45}), ::testing::Not(IsEmpty()));
+  EXPECT_THAT(explore_kiosk({.max_key_length = 35}), ::testing::Not(IsEmpty()));
   for (const auto lifetime : {0h, 1h})
-    EXPECT_THAT(explore_kiosk(false, {.key_lifetime = lifetime, .repeats_errors = true}),
+    EXPECT_THAT(explore_kiosk({.key_lifetime = lifetime, .repeats_errors = true}),
                 ::testing::Contains(HasSubstr("applied twice")));
 }
 
@@ -94,6 +92,7 @@ TEST_F(CallRules, ACaughtErrorThatLedToAnotherCallIsReplayed) {
     charge(step, "second");
     if (++runs < 3) throw std::runtime_error("a bug");
   };
+  service.on_refund = [&](Step& step) { service.ask(step, "refund", "second"); };
   sell("lamp");
   EXPECT_THAT(keys["charge first"], SizeIs(1));
   EXPECT_TRUE(has("Refunded"));
@@ -154,20 +153,6 @@ TEST_F(CallRules, ANegativeWindowNeverEnds) {
   EXPECT_EQ(take_back(), 201);
 }
 
-TEST_F(CallRules, ACompensationStopsForACallWithoutAnAnswer) {
-  faults["charge a"] = Fault::lose_answer;
-  service.on_charge = [&](Step& step) { EXPECT_THROW(charge(step, "a"), Unknown); };
-  sell("lamp");
-  pass(24h);
-  EXPECT_THAT(stuck().at(0).reason, HasSubstr("has no answer, which step Refund needs"));
-  settle("charge a", "ch_typo");
-  EXPECT_FALSE(has("Refunded"));
-  settle("charge a", "ch_1");
-  retry();
-  EXPECT_TRUE(has("Refunded"));
-  EXPECT_EQ(cards.balance(), 0);
-}
-
 TEST_F(CallRules, ARefusedCommandListsItsChargeAndAResendFindsIt) {
   service.on_return = [&](Step& step) {
     charge(step, "fee");
@@ -179,12 +164,6 @@ TEST_F(CallRules, ARefusedCommandListsItsChargeAndAResendFindsIt) {
     pass(72h);
   }
   EXPECT_THAT(keys["charge fee"], SizeIs(1));
-}
-
-TEST_F(CallRules, ALaterSagaIsNotToldThatThereWasNoCharge) {
-  sell();
-  EXPECT_GE(take_back(), 400);
-  EXPECT_FALSE(has("Returned"));
 }
 
 TEST_F(CallRules, AnOperatorsAnswerIsCheckedAtOnce) {
@@ -287,39 +266,6 @@ TEST_F(CallRules, ADismissedCallWhoseErrorIsReplayedCanStillBeResent) {
   pass(1min);
   EXPECT_TRUE(has("Shipped"));
   EXPECT_EQ(cards.balance(), 2 * kiosk::price);
-}
-
-TEST_F(CallRules, AReleasedStepPollsAtAnyAgeAndNamesAnAnswerThatItCannotRenew) {
-  int status = 202;
-  service.on_charge = [&](Step& step) {
-    const int answer = step.outside("paid?", [&](const std::string&) { return status; });
-    if (answer == 202) throw NotYet("pending");
-    throw Error(Disposition::park, std::to_string(answer));
-  };
-  sell();
-  pass(30h);
-  for (const int next : {503, 401}) {
-    status = next;
-    retry();
-    pass(1h);
-    EXPECT_EQ(stuck().at(0).reason, std::to_string(next));
-  }
-  pass(30h);
-  retry();
-  EXPECT_THAT(stuck().at(0).reason, HasSubstr(":Charge:do"));
-}
-
-TEST_F(CallRules, AReleasedCommandThatWasDeclinedStartsOverAndListsItsCalls) {
-  std::set<std::string> holds;
-  service.on_return = [&](Step& step) {
-    EXPECT_TRUE(step.outside("hold", [&](const std::string& key) { return holds.insert(key).second; }));
-    if (step.outside("capture", [&](const std::string&) { return ++runs == 1 ? 402 : 200; }) == 402)
-      throw Error(Disposition::park, "declined");
-  };
-  EXPECT_EQ(take_back(), 422);
-  EXPECT_EQ(take_back(), 201);
-  EXPECT_THAT(holds, SizeIs(2));
-  EXPECT_THAT(listed(), SizeIs(2));
 }
 
 /// Each attempt wants other charges, and fails at random. The oracle is the provider's ledger.

@@ -42,9 +42,8 @@ TEST(CallExplorer, FindsThePlainRecipeCorrectUnderEveryFault) {
 
 TEST(CallExplorer, FindsARefundThatAssumesTheFirstRound) {
   struct Guessing : fair::Fair {
-    fair::Refunded refund(const fair::Released&, Step& step) override {
-      static_cast<void>(step.outside(
-          "refund", [&](const auto& key) { return provider("reverse", key, step.saga_id() + ":Pay:do", 0); }));
+    fair::Refunded refund(const fair::Released&, Step& step, const fair::Visit&) override {
+      reverse(step, "ticket, try 1");
       return {};
     }
   };
@@ -59,14 +58,13 @@ TEST(CallExplorer, FindsARefundThatAssumesTheFirstRound) {
 }
 
 TEST(CallExplorer, SaysWhyASagaIsStuckAndRefusesAStoryWithoutCalls) {
-  struct Misspelt : fair::Fair {
-    fair::Refunded refund(const fair::Released&, Step& step) override {
-      reverse_calls(step, "pay");
-      return {};
+  struct Broken : fair::Fair {
+    fair::Refunded refund(const fair::Released&, Step&, const fair::Visit&) override {
+      throw Error(Disposition::park, "the account is closed");
     }
   };
-  EXPECT_THAT(quadrille::testing::explore_calls(visit_fair<Misspelt>).violations,
-              Contains(HasSubstr("'pay', which is not a step of fair")));
+  EXPECT_THAT(quadrille::testing::explore_calls(visit_fair<Broken>).violations,
+              Contains(HasSubstr("the account is closed")));
   EXPECT_THAT(quadrille::testing::explore_calls([](Choreography&, FakeProvider&) {}).violations,
               Contains(HasSubstr("makes no call")));
 }
@@ -75,7 +73,7 @@ TEST_F(OutsideCalls, AnAnsweredCallIsNotRepeatedWhileALaterOneIs) {
   unanswered_ = "receipt";
   order();
   world_.advance(2h);
-  EXPECT_THAT(keys_["ticket, try 1 of a"], ::testing::ElementsAre(EndsWith(":Pay:do")));
+  EXPECT_THAT(keys_["ticket, try 1 of a"], SizeIs(1));
   EXPECT_GT(keys_["receipt of a"].size(), 12U) << "an unknown call is not parked";
   EXPECT_THAT(keys_["receipt of a"], ::testing::Each(keys_["receipt of a"].at(0)));
   EXPECT_EQ(count("StepStuck"), 1U);
@@ -88,10 +86,10 @@ TEST_F(OutsideCalls, AnAnsweredCallIsNotRepeatedWhileALaterOneIs) {
   EXPECT_THAT(unknown(), IsEmpty());
 }
 
-TEST_F(OutsideCalls, AStepThatRejectsAnswersOutsideItsCallAsksAgain) {
+TEST_F(OutsideCalls, AStepThatRejectsWhatItHasReadAsksAgain) {
   int asked = 0;
   service_.instead_of_pay = [&](Step& step) {
-    const int status = step.outside("status", [&](const std::string&) { return ++asked; });
+    const int status = step.read("status", [&] { return ++asked; });
     if (status < 3) throw Error(Disposition::retry, "the provider is busy");
     if (status < 5) throw NotYet("the payment is pending");
   };
@@ -101,11 +99,11 @@ TEST_F(OutsideCalls, AStepThatRejectsAnswersOutsideItsCallAsksAgain) {
   EXPECT_EQ(asked, 5);
 }
 
-TEST_F(OutsideCalls, ARetryAfterARefusalAsksForEarlierAnswersAgain) {
+TEST_F(OutsideCalls, ARetryAfterARefusalRepeatsEarlierReads) {
   int logins = 0;
   service_.instead_of_pay = [&](Step& step) {
-    const int token = step.outside("login", [&](const std::string&) { return ++logins; });
-    static_cast<void>(step.outside(
+    const int token = step.read("login", [&] { return ++logins; });
+    static_cast<void>(step.call(
         "receipt", [&](const std::string&) { return token > 1 ? true : throw NotYet("the token has expired"); }));
   };
   order();
@@ -152,13 +150,16 @@ TEST_F(OutsideCalls, ACallThatTheRetryLeavesOutWaitsForAnOperator) {
   EXPECT_EQ(count("Paid"), 1U);
 }
 
-TEST_F(OutsideCalls, ACaughtUnknownStaysListedUntilItIsCompensated) {
+TEST_F(OutsideCalls, ACaughtUnknownStaysListedAlthoughItsStepIsCompensated) {
   unanswered_ = "risky";
   service_.instead_of_pay = [&](Step& step) { EXPECT_THROW(service_.ask(step, "charge", "risky", 5), Unknown); };
   order();
   EXPECT_THAT(unknown(), SizeIs(1));
   world_.advance(1h);
   EXPECT_EQ(count("Refunded"), 1U);
+  ASSERT_THAT(unknown(), SizeIs(1));
+  provider_.reverse("by hand", unknown().at(0).key());
+  EXPECT_TRUE(settle(unknown().at(0).key(), std::nullopt));
   EXPECT_EQ(provider_.balance(), 0);
   EXPECT_THAT(unknown(), IsEmpty());
 }
@@ -178,7 +179,7 @@ TEST_F(OutsideCalls, APollIsAskedAgainAtAnyAgeUnlikeTheChargeBeforeIt) {
   bool is_captured = false;
   service_.instead_of_pay = [&](Step& step) {
     service_.ask(step, "charge", "ticket", 5);
-    if (!step.outside("status", [&](const std::string&) { return is_captured; })) throw NotYet("pending");
+    if (!step.read("status", [&] { return is_captured; })) throw NotYet("pending");
   };
   order();
   world_.advance(72h);
@@ -188,22 +189,6 @@ TEST_F(OutsideCalls, APollIsAskedAgainAtAnyAgeUnlikeTheChargeBeforeIt) {
   world_.settle();
   EXPECT_EQ(count("Paid"), 1U);
   EXPECT_FALSE(keys_.contains("ticket of a"));
-}
-
-TEST(KeyOfCall, StopsACompensationThatMayHaveDerivedSeveralKeysFromIt) {
-  struct InParts : fair::Fair {
-    fair::Refunded refund(const fair::Released&, Step& step) override {
-      const auto charge = key_of_call(step, "Pay");
-      for (const std::string part : {"/fee", "/deposit"})
-        step.outside("cancel " + part, [&](const auto& key) { provider("reverse", key, charge + part, 0); });
-      return {};
-    }
-  };
-  FakeProvider provider;
-  Choreography system;
-  visit_fair<InParts>(system, provider);
-  EXPECT_THAT(system.stuck("fair"), ::testing::ElementsAre(HasSubstr(":Pay:do:k")));
-  EXPECT_EQ(system.count<fair::Refunded>(), 0);
 }
 
 TEST(RestartOutsideABatch, PassesTheHandlersOfItsStep) {
@@ -233,8 +218,8 @@ TEST_F(OutsideCalls, AResentCommandKeepsItsSagaAndItsGeneratedKey) {
   unanswered_.clear();
   EXPECT_EQ(send("Order", fair::OrderTickets(), "one").status, 201);
   const auto ordered = world_.recorded().at(0);
-  EXPECT_THAT(keys_["registration of " + ordered.stream.key],
-              ::testing::ElementsAre(ordered.saga_id + ":Order:do", ordered.saga_id + ":Order:do"));
+  const auto key = store().begin()->calls().of_saga(ordered.saga_id, "Order", "").at(0).key();
+  EXPECT_THAT(keys_["registration of " + ordered.stream.key], ::testing::ElementsAre(key, key));
   EXPECT_THAT(store().begin()->deadlines().armed(ordered.saga_id, 9), SizeIs(1)) << "only Expire";
 }
 
@@ -274,20 +259,21 @@ TEST_F(OutsideCalls, ACommandWithoutAnEventTakesEffectOnce) {
 
 TEST_F(OutsideCalls, RequestsAndAnswersAreBoundedAndExpireAfterTheSaga) {
   service_.instead_of_pay = [](Step& step) {
-    static_cast<void>(step.outside("receipt" + std::string(5000, 'x'), [](const std::string&) { return true; }));
+    static_cast<void>(step.call("receipt" + std::string(5000, 'x'), [](const std::string&) { return true; }));
   };
   order();
   const auto stored = [&] {
     store().maintain();
     return store().begin()->calls().of_saga(saga_, "Pay", "").at(0);
   };
+  const auto key = stored().key();
   world_.advance(6 * 24h);
   EXPECT_THAT(stored().request, SizeIs(1024));
   EXPECT_EQ(stored().answer, "1");
   world_.advance(2 * 24h);
   EXPECT_EQ(stored().request, "");
   EXPECT_EQ(stored().answer, std::nullopt);
-  EXPECT_THAT(stored().key(), EndsWith(":Pay:do"));
+  EXPECT_EQ(stored().key(), key);
 }
 
 }  // namespace

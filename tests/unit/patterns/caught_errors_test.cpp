@@ -27,29 +27,29 @@ TEST_F(CallRules, ARefusalAfterACaughtErrorListsTheEarlierCharge) {
   EXPECT_EQ(listed().at(0).request, "charge x");
 }
 
-TEST_F(CallRules, ACompensationDoesNotCommitAPartOfItsRefunds) {
+TEST_F(CallRules, ACompensationThatCommitsAPartOfItsRefundsListsTheRest) {
   refused.insert("refund ch_2");
   service.on_charge = [&](Step& step) {
     for (const auto* card : {"x", "y"}) charge(step, card);
   };
   service.on_refund = [&](Step& step) {
     try {
-      service.refund_all(step);
+      for (const auto* card : {"x", "y"}) service.ask(step, "refund", card);
     } catch (const Error&) {
       return;
     }
   };
   sell("lamp");
-  EXPECT_FALSE(has("Refunded"));
   refused.clear();
   pass(2h);
-  EXPECT_EQ(cards.balance(), 0);
+  EXPECT_EQ(cards.balance(), kiosk::price);
+  ASSERT_EQ(listed().size(), 1U);
+  EXPECT_EQ(listed().front().request, "refund y");
 }
 
 TEST_F(CallRules, AnotherCallDoesNotHideAFailedRefund) {
   service.on_refund = [&](Step& step) {
     service.ask(step, "mail", "sorry");
-    EXPECT_EQ(step.standing_calls("Charge").size(), 1U);
     EXPECT_THROW(step.call("refund", [](const std::string&) { throw Error(Disposition::retry, "429"); }), Error);
   };
   sell("lamp");
@@ -86,20 +86,6 @@ TEST_F(CallRules, AnUnknownChargeIsNotRepeatedPastItsCancellation) {
   EXPECT_FALSE(has("Charged"));
   settle("charge x", std::nullopt);
   EXPECT_TRUE(has("Shipped"));
-  EXPECT_EQ(cards.balance(), kiosk::price);
-}
-
-TEST_F(CallRules, AReleasedCommandThatRefundsByIdAndRefusesStartsOver) {
-  service.is_released = true;
-  cards.limit({});
-  service.on_return = [&](Step& step) {
-    const auto id = charge(step, "x");
-    if (++runs > 1) return;
-    service.ask(step, "refund", id);
-    throw Error(Disposition::park, "sold out");
-  };
-  EXPECT_EQ(take_back(), 422);
-  EXPECT_EQ(take_back(), 201);
   EXPECT_EQ(cards.balance(), kiosk::price);
 }
 

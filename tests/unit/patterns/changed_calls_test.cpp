@@ -8,7 +8,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Pay has gone on without the result of a first charge, which never arrived. Its cancellation is unanswered.
+/// Pay has gone on without the result of a first charge, which never arrived. The refund of its second is unanswered.
 class SettledRefunds : public OutsideCalls {
  protected:
   void SetUp() override {
@@ -20,17 +20,17 @@ class SettledRefunds : public OutsideCalls {
     });
     service_.instead_of_pay = [this](Step& step) {
       EXPECT_THROW(service_.ask(step, "charge", "first card", 5), Unknown);
-      service_.ask(step, "charge", "ticket", 1900);
+      service_.ask(step, "charge", "ticket, try 1", 1900);
     };
     order();
     world_.advance(20min);
     ASSERT_EQ(unknown().size(), 2U);
     provider_.inject({});
   }
+  std::string first_key() { return store().begin()->calls().of_saga(saga_, "Pay", "").at(0).key(); }
   void expect_refund() {
     world_.advance(24h);
     EXPECT_EQ(provider_.balance(), 0);
-    for (const auto& call : unknown()) EXPECT_TRUE(settle(call.key(), std::nullopt));  // the reversal that is left out
     EXPECT_EQ(count("Refunded"), 1U);
   }
 };
@@ -38,12 +38,12 @@ class SettledRefunds : public OutsideCalls {
 TEST_F(SettledRefunds, AreMadeWithoutAnOperator) { expect_refund(); }
 
 TEST_F(SettledRefunds, AreMadeAfterAnEarlierChargeIsDismissed) {
-  EXPECT_TRUE(settle(saga_ + ":Pay:do", std::nullopt));
+  EXPECT_TRUE(settle(first_key(), std::nullopt));
   expect_refund();
 }
 
 TEST_F(SettledRefunds, AreMadeAfterAnEarlierChargeIsFoundDeclined) {
-  EXPECT_TRUE(settle(saga_ + ":Pay:do", "0"));
+  EXPECT_TRUE(settle(first_key(), "0"));
   expect_refund();
 }
 
@@ -63,7 +63,7 @@ class CallsAndState : public ::testing::Test {
       if (signs_up_at == visit.seats) ask(step, "send", "sign-up");
       const std::int64_t cents = 100 + per_seat * visit.seats;
       const bool paid = ask(step, "charge", "gift of " + std::to_string(cents), cents);
-      if (gives_up) throw NotYet("the capture is pending");
+      if (gives_up) throw Error(Disposition::park, "sold out");
       if (paid) static_cast<void>(step.add("donations", cents));
     }
   };
@@ -84,7 +84,7 @@ class CallsAndState : public ::testing::Test {
   int give() { return send("Give", make<fair::Donate>("id: 'a'")); }
   void give_up() {
     service_.gives_up = true;
-    EXPECT_EQ(give(), 503);
+    EXPECT_EQ(give(), 422);
     service_.gives_up = false;
   }
   void change_state() { EXPECT_EQ(send("Order", make<fair::OrderTickets>("id: 'a' seats: 4")), 201); }
@@ -189,9 +189,8 @@ class ReversedCharges : public OutsideCalls {
   void charge_and_reverse(Step& step) {
     if (!service_.ask(step, "charge", "gift", 100)) throw Error(Disposition::park, "declined");
     if (is_ready_) return;  // stands for the state
-    charge_ = step.idempotency_key();
-    const auto cancel = [&](const std::string& key) { return provider_.reverse(key, charge_), true; };
-    static_cast<void>(step.outside("cancel " + charge_, cancel));
+    charge_ = keys_["gift of a"].back();
+    service_.reverse(step, "gift");
     throw NotYet("not in stock");
   }
   bool is_ready_ = false;
@@ -237,19 +236,6 @@ TEST_F(OutsideCalls, AnErrorOfTheFrameworkAfterAChargeIsNotADecline) {
   };
   EXPECT_NE(send("Give", make<fair::Donate>("id: 'a' cents: 5"), "g").status, 200);
   EXPECT_EQ(unknown().size(), 1U);
-}
-
-TEST_F(OutsideCalls, ARequestWithATimestampKeepsItsKey) {
-  int runs = 0;
-  service_.instead_of_pay = [&](Step& step) {
-    static_cast<void>(step.outside("ticket at " + std::to_string(++runs), [&](const std::string& key) {
-      EXPECT_TRUE(key.ends_with(":Pay:do")) << key;
-      return runs == 3 ? true : throw Unknown("ticket");
-    }));
-  };
-  order();
-  world_.advance(1min);
-  EXPECT_EQ(count("Paid"), 1U);
 }
 
 }  // namespace

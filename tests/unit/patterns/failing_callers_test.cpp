@@ -16,16 +16,19 @@ class FailingCallers : public OutsideCalls {
   int confirm() { return send("Confirm", make<fair::ConfirmVisit>("id: 'a' comes: true"), "yes").status; }
   /// A call that the provider does not accept while `problem_` is set.
   void send_receipt(Step& step) const {
-    static_cast<void>(step.outside(
+    static_cast<void>(step.call(
         "receipt", [&](const std::string&) { return problem_ ? throw Error(*problem_, "not accepted") : true; }));
   }
+  /// A command that is refused abandons its calls.
+  [[noreturn]] static void give_up() { throw Error(Disposition::park, "the hall is full"); }
+
   std::optional<Disposition> problem_;
 };
 
 TEST_F(FailingCallers, TheChargeOfACommandThatGivesUpIsListedUntilItIsSentAgain) {
   order();
-  service_.after_confirm = [](Step&) { throw NotYet("the capture is pending"); };
-  EXPECT_EQ(confirm(), 503);
+  service_.after_confirm = [](Step&) { give_up(); };
+  EXPECT_EQ(confirm(), 422);
   EXPECT_THAT(unknown(), SizeIs(1));
   service_.after_confirm = [](Step&) {};
   EXPECT_EQ(confirm(), 201);
@@ -54,22 +57,6 @@ TEST_F(FailingCallers, ATimerWaitsForAPivotWhoseChargeIsAnswered) {
   EXPECT_EQ(count("Expired"), 0U);
 }
 
-TEST_F(FailingCallers, ACompensationGetsNoStaleAnswer) {
-  int runs = 0;
-  unanswered_ = "ticket";
-  service_.instead_of_pay = [&](Step& step) {
-    const auto charge = [&](const std::string& key) { return ++runs > 1 && provider_.charge(key, "ticket", 1900); };
-    try {
-      if (!step.outside("ticket", charge)) throw NotYet("not captured yet");
-    } catch (const Unknown&) {
-      EXPECT_EQ(runs, 2);
-    }
-  };
-  order();
-  world_.advance(1h);
-  EXPECT_THAT(provider_.ledger(), ::testing::Contains(::testing::Field(&FakeProvider::Entry::reversals, 1)));
-}
-
 TEST_F(FailingCallers, TheProviderDoesNotOverruleAnOperator) {
   unanswered_ = "ticket";
   service_.instead_of_pay = [&](Step& step) {
@@ -82,7 +69,7 @@ TEST_F(FailingCallers, TheProviderDoesNotOverruleAnOperator) {
   EXPECT_EQ(count("Paid"), 0U);
 }
 
-TEST_F(FailingCallers, AFreshAnswerAfterARefusalIsKept) {
+TEST_F(FailingCallers, AnAnswerIsKeptAfterNotYetAndWhileALaterCallIsUnknown) {
   int runs = 0;
   unanswered_ = "receipt";
   service_.instead_of_pay = [&](Step& step) {
@@ -92,7 +79,7 @@ TEST_F(FailingCallers, AFreshAnswerAfterARefusalIsKept) {
   };
   order();
   world_.advance(3h);
-  EXPECT_THAT(keys_["ticket of a"], SizeIs(2));
+  EXPECT_THAT(keys_["ticket of a"], SizeIs(1));
 }
 
 TEST_F(FailingCallers, AnEditDoesNotPassOffAnOldChargeAsANewOne) {
@@ -103,14 +90,15 @@ TEST_F(FailingCallers, AnEditDoesNotPassOffAnOldChargeAsANewOne) {
     send_receipt(step);
   };
   order();
+  const auto key = keys_["ticket for 100 of a"].at(0);
   problem_.reset();
   ASSERT_TRUE(acts().retry(stuck().message_id, [](const WaitingMessage&) {
     return make<fair::Ordered>("id: 'a' seats: 4").SerializeAsString();
   }));
   world_.advance(1min);
-  EXPECT_THAT(stuck().reason, HasSubstr(saga_ + ":Pay:do of step Pay may have been applied, but an edit"));
-  provider_.reverse("by hand", saga_ + ":Pay:do");
-  EXPECT_TRUE(settle(saga_ + ":Pay:do", std::nullopt));
+  EXPECT_THAT(stuck().reason, HasSubstr(key + " of step Pay may have been applied"));
+  provider_.reverse("by hand", key);
+  EXPECT_TRUE(settle(key, std::nullopt));
   EXPECT_EQ(count("Paid"), 1U);
   EXPECT_EQ(provider_.balance(), 500);
 }
@@ -134,17 +122,18 @@ TEST_F(FailingCallers, ADismissedCallDoesNotPushItsSuccessorOntoAnotherKey) {
     if (cents == 100) throw Error(Disposition::park, "wrong total");
   };
   order();
+  const auto key = keys_["ticket for 100 of a"].at(0);
   cents = 500;
-  provider_.reverse("by hand", saga_ + ":Pay:do");
-  EXPECT_TRUE(settle(saga_ + ":Pay:do", std::nullopt));
+  provider_.reverse("by hand", key);
+  EXPECT_TRUE(settle(key, std::nullopt));
   EXPECT_EQ(count("Paid"), 1U);
   EXPECT_EQ(provider_.balance(), 530);
 }
 
 TEST_F(FailingCallers, AResentCommandGetsTheAnswerOfTheOperator) {
   order();
-  service_.after_confirm = [](Step&) { throw NotYet("the capture is pending"); };
-  EXPECT_EQ(confirm(), 503);
+  service_.after_confirm = [](Step&) { give_up(); };
+  EXPECT_EQ(confirm(), 422);
   const auto key = unknown().at(0).key();
   provider_.reverse("by hand", key);
   EXPECT_TRUE(settle(key, "0"));
@@ -196,8 +185,8 @@ TEST_F(FailingCallers, ADiscardAfterAnOperatorsAnswerLeavesTheChargeListed) {
 
 TEST_F(FailingCallers, ACommandThatGaveUpKeepsItsChargeListedAfterAResendThatIsNotAccepted) {
   order();
-  service_.after_confirm = [](Step&) { throw NotYet("the capture is pending"); };
-  EXPECT_EQ(confirm(), 503);
+  service_.after_confirm = [](Step&) { give_up(); };
+  EXPECT_EQ(confirm(), 422);
   provider_.inject(
       [](const std::string&, const std::string&) -> FakeProvider::Fault { throw Error(Disposition::retry, "429"); });
   EXPECT_EQ(confirm(), 503);
@@ -224,9 +213,9 @@ TEST_F(FailingCallers, ADifferentRequestAfterADismissalGetsANewKey) {
   std::int64_t cents = 100;
   service_.after_confirm = [&](Step& step) {
     service_.ask(step, "charge", "fee " + std::to_string(cents), cents);
-    if (cents == 100) throw NotYet("the capture is pending");
+    if (cents == 100) give_up();
   };
-  EXPECT_EQ(confirm(), 503);
+  EXPECT_EQ(confirm(), 422);
   const auto key = keys_["fee 100 of a"].at(0);
   provider_.reverse("by hand", key);
   EXPECT_TRUE(settle(key, std::nullopt));
@@ -241,10 +230,10 @@ TEST_F(FailingCallers, ACommandDeclinesOnAnOperatorsAnswer) {
   bool pending = true;
   service_.after_confirm = [&](Step& step) {
     if (!service_.ask(step, "charge", "fee", 100)) throw Error(Disposition::park, "the card was declined");
-    if (pending) throw NotYet("the capture is pending");
+    if (pending) give_up();
   };
   const auto ask = [&] { return send("Confirm", make<fair::ConfirmVisit>("id: 'a' comes: false"), "no").status; };
-  EXPECT_EQ(ask(), 503);
+  EXPECT_EQ(ask(), 422);
   const auto key = unknown().at(0).key();
   provider_.reverse("by hand", key);
   EXPECT_TRUE(settle(key, "0"));
@@ -261,7 +250,7 @@ TEST_F(FailingCallers, AReplacementOfADismissedCallKeepsItsKeyInAResend) {
   unanswered_ = "fee 100";
   service_.after_confirm = [&](Step& step) {
     service_.ask(step, "charge", "fee " + std::to_string(cents), cents);
-    if (pending) throw NotYet("the capture is pending");
+    if (pending) give_up();
   };
   EXPECT_EQ(confirm(), 503);
   const auto key = keys_["fee 100 of a"].at(0);
@@ -279,9 +268,9 @@ TEST_F(FailingCallers, AResendWithOtherCallsDoesNotChargeAgain) {
   service_.after_confirm = [&](Step& step) {
     if (!first) service_.ask(step, "send", "notice");  // stands for a state that has changed
     service_.ask(step, "charge", "fee", 100);
-    if (first) throw NotYet("the capture is pending");
+    if (first) give_up();
   };
-  EXPECT_EQ(confirm(), 503);
+  EXPECT_EQ(confirm(), 422);
   first = false;
   EXPECT_EQ(confirm(), 503);
   world_.advance(1h);
@@ -294,10 +283,10 @@ TEST_F(FailingCallers, AnUnknownReplacementOfADismissedCallIsRepeated) {
   std::int64_t cents = 100;
   service_.after_confirm = [&](Step& step) {
     service_.ask(step, "charge", "fee " + std::to_string(cents), cents);
-    if (cents == 100) throw NotYet("the capture is pending");
+    if (cents == 100) give_up();
   };
   const auto withdraw = [&] { return send("Confirm", make<fair::ConfirmVisit>("id: 'a'"), "no").status; };
-  EXPECT_EQ(withdraw(), 503);
+  EXPECT_EQ(withdraw(), 422);
   EXPECT_TRUE(settle(unknown().at(0).key(), std::nullopt));
   cents = 500;
   unanswered_ = "fee 500";
@@ -309,8 +298,8 @@ TEST_F(FailingCallers, AnUnknownReplacementOfADismissedCallIsRepeated) {
 
 TEST_F(FailingCallers, AResendThatFailsAfterAnOperatorsAnswerIsNotForgotten) {
   order();
-  service_.after_confirm = [](Step&) { throw NotYet("the capture is pending"); };
-  EXPECT_EQ(confirm(), 503);
+  service_.after_confirm = [](Step&) { give_up(); };
+  EXPECT_EQ(confirm(), 422);
   EXPECT_TRUE(settle(unknown().at(0).key(), "1"));
   EXPECT_EQ(confirm(), 503);
   service_.after_confirm = [](Step&) {};
@@ -324,9 +313,9 @@ TEST_F(FailingCallers, AResendWithOtherCallsDoesNotRepeatOneThatAnOperatorHasAns
   service_.after_confirm = [&](Step& step) {
     if (!first) service_.ask(step, "send", "notice");  // stands for a state that has changed
     service_.ask(step, "charge", "fee", 100);
-    if (first) throw NotYet("the capture is pending");
+    if (first) give_up();
   };
-  EXPECT_EQ(confirm(), 503);
+  EXPECT_EQ(confirm(), 422);
   for (const auto& call : unknown()) EXPECT_TRUE(settle(call.key(), "1"));
   first = false;
   EXPECT_EQ(confirm(), 503);

@@ -2,7 +2,7 @@
 #include "core/busy.hpp"
 #include "core/envelope.hpp"
 #include "core/needs_other_version.hpp"
-#include "gala/gala.quadrille.hpp"
+#include "gala/gala.steps.hpp"
 #include "runtime/commands/command_job.hpp"
 #include "runtime/inbox/delivery_job.hpp"
 #include "support/patterns/outside_calls.hpp"
@@ -141,7 +141,7 @@ TEST_F(InterruptedCalls, AnOutageUsesUpNoAttemptsOfALaterFailure) {
   int refusals = 2;
   service_.instead_of_pay = [&](Step& step) {
     service_.ask(step, "charge", "ticket", 1900);
-    static_cast<void>(step.outside(
+    static_cast<void>(step.call(
         "receipt", [&](const std::string&) { return refusals-- > 0 ? throw Error(Disposition::retry, "429") : true; }));
   };
   unanswered_ = "ticket";
@@ -195,18 +195,18 @@ TEST(RolledBackBatch, ItsTimerDoesNotOvertakeAPivotThatHasCalledMeanwhile) {
 }
 
 TEST(AnsweredPivot, HoldsUpItsRivalButNotWhatTheNextStepOfItsMessageWaitsFor) {
-  struct Tables : gala::TablesSteps<> {
+  struct Tables : gala::steps::Tables {
     int charges = 0;
-    gala::Asked ask(const gala::AskForTable&, const State&, Step&) override { return {}; }
-    gala::Paid pay(const gala::Asked&, const State&, Step& step) override {
-      static_cast<void>(step.outside("table", [&](const std::string&) { return ++charges; }));
+    gala::Asked ask(const gala::AskForTable&, Step&) override { return {}; }
+    gala::Paid pay(const gala::Asked&, Step& step) override {
+      static_cast<void>(step.call("table", [&](const std::string&) { return ++charges; }));
       return {};
     }
-    gala::Printed print(const gala::Asked&, const State& state, Step&) override {
+    gala::Printed print(const gala::Asked&, Step&, const State& state) override {
       if (!state.has<gala::Named>()) throw NotYet("the guest has no name");
       return {};
     }
-    gala::Named name(const gala::NameGuest&, const State&, Step&) override { return {}; }
+    gala::Named name(const gala::NameGuest&, Step&) override { return {}; }
   } service;
   quadrille::testing::Role role(service);
   quadrille::testing::World world;

@@ -4,12 +4,12 @@
 #include "checker/report.hpp"
 #include "contract/timers.hpp"
 #include "contract/waits.hpp"
-#include "meal/meal.quadrille.hpp"
-#include "parcel/parcel.quadrille.hpp"
-#include "plan/plan.quadrille.hpp"
+#include "meal/meal.steps.hpp"
+#include "parcel/parcel.steps.hpp"
+#include "plan/plan.steps.hpp"
 #include "quadrille/testing/choreography.hpp"
 #include "replay/conform/conformance.hpp"
-#include "ride/ride.quadrille.hpp"
+#include "ride/ride.steps.hpp"
 #include "runtime/control/acts.hpp"
 #include "support/patterns/make.hpp"
 #include "support/places.hpp"
@@ -26,50 +26,50 @@ using quadrille::testing::Choreography;
 using quadrille::testing::SagaState;
 using ::testing::HasSubstr;
 
-struct Rides : ride::RidesSteps<> {
-  AgainResult again(const ride::Miss&, const State&, Step& step) override {
+struct Rides : ride::steps::Rides {
+  AgainResult again(const ride::Miss&, Step& step) override {
     if (step.round().last) return ride::Dropped{};
     return ride::AskedAgain{};
   }
-  ride::Matched match(const ride::Taken&, const State&, Step&) override { return {}; }
+  ride::Matched match(const ride::Taken&, Step&) override { return {}; }
 };
 
 /// In the first round, a driver is near only the ride "near". Nobody is ever near the ride "remote".
-struct Dispatch : ride::DispatchSteps<> {
-  OfferResult offer(const ride::Wanted& wanted, const State&, Step& step) override {
+struct Dispatch : ride::steps::Dispatch {
+  OfferResult offer(const ride::Wanted& wanted, Step& step) override {
     if (step.key() == "remote" || (wanted.has_asked() && step.key() != "near")) return ride::NobodyNear{};
     return ride::Offered{};
   }
-  ride::Taken take(const ride::TakeOffer&, const State&, Step&) override { return {}; }
+  ride::Taken take(const ride::TakeOffer&, Step&) override { return {}; }
 };
 
-struct Plans : plan::PlansSteps<> {
-  plan::PeriodPaid note(const plan::Charged&, const State&, Step&) override { return {}; }
-  RenewResult renew(const quadrille::v1::Timer&, const State&, Step& step) override {
+struct Plans : plan::steps::Plans {
+  plan::PeriodPaid note(const plan::Charged&, Step&) override { return {}; }
+  RenewResult renew(const quadrille::v1::Timer&, Step& step) override {
     if (step.round().last) return plan::RanOut{};
     return plan::PeriodBegun{};
   }
-  plan::Cancelled cancel(const plan::CancelPlan&, const State&, Step&) override { return {}; }
+  plan::Cancelled cancel(const plan::CancelPlan&, Step&) override { return {}; }
 };
 
-struct Cards : plan::CardsSteps<> {
-  plan::Charged charge(const plan::PeriodBegun&, const State&, Step&) override { return {}; }
+struct Cards : plan::steps::Cards {
+  plan::Charged charge(const plan::PeriodBegun&, Step&) override { return {}; }
 };
 
-struct Counter : meal::CounterSteps<> {
-  OrderResult order(const meal::OrderMeal& command, const State&, Step& step) override {
+struct Counter : meal::steps::Counter {
+  OrderResult order(const meal::OrderMeal& command, Step& step) override {
     std::vector<meal::Wanted> dishes;
     for (const auto& dish : command.dishes()) dishes.emplace_back().set_dish(dish);
     return {make<meal::Ordered>("order: '" + step.key() + "'"), dishes, std::vector<meal::Thirsty>(command.drinks())};
   }
-  meal::Served serve(const meal::Dishes&, const State&, Step&) override { return {}; }
+  meal::Served serve(const meal::Dishes&, Step&) override { return {}; }
 };
 
-struct Kitchen : meal::KitchenSteps<> {
-  meal::Poured pour(const meal::Thirsty&, const State&, Step& step) override {
+struct Kitchen : meal::steps::Kitchen {
+  meal::Poured pour(const meal::Thirsty&, Step& step) override {
     return make<meal::Poured>("order: '" + step.key() + "'");
   }
-  meal::Cooked cook(const meal::Wanted& wanted, const State&, Step& step) override {
+  meal::Cooked cook(const meal::Wanted& wanted, Step& step) override {
     return make<meal::Cooked>("order: '" + (wanted.dish() == "typo" ? "another" : step.key()) + "'");
   }
 };
@@ -143,16 +143,16 @@ TEST(CancelInALoop, MakesTheRoundTheLastOne) {
   EXPECT_EQ(world.state(saga), quadrille::history::State::cancelled);
 }
 
-struct Sales : parcel::SalesSteps<> {
-  parcel::Placed place(const parcel::PlaceOrder&, const State&, Step&) override { return {}; }
+struct Sales : parcel::steps::Sales {
+  parcel::Placed place(const parcel::PlaceOrder&, Step&) override { return {}; }
 };
 
-struct Accounts : parcel::AccountsSteps<> {
-  parcel::Billed bill(const parcel::BillOrder&, const State&, Step&) override { return {}; }
+struct Accounts : parcel::steps::Accounts {
+  parcel::Billed bill(const parcel::BillOrder&, Step&) override { return {}; }
 };
 
-struct Depot : parcel::DepotSteps<> {
-  parcel::Shipped ship(const parcel::Ready&, const State&, Step&) override { return {}; }
+struct Depot : parcel::steps::Depot {
+  parcel::Shipped ship(const parcel::Ready&, Step&) override { return {}; }
 };
 
 TEST(TwoStarts, AreOneSagaInEitherOrder) {

@@ -25,8 +25,7 @@ namespace pb = google::protobuf;
 
 /// Step N is the rpc DoN of participant `owners[N]`, and books the saga's amount on its own account.
 struct Design {
-  /// In an older orchestrator, the replies repeat the amount in a field without presence.
-  Design(std::mt19937& random, bool is_older) {
+  explicit Design(std::mt19937& random) {
     const auto count = 2 + random() % 3;
     const bool has_pivot = random() % 3 > 0;
     const bool has_group = count > 2 && random() % 2 == 0;
@@ -46,17 +45,11 @@ struct Design {
       forward += rpc + (has_group && i < 2 ? " group: 'both'" : "") + " }; }\n";
       backward += undo;
       service += rpc + " }; }\n" + undo;
-      const std::string amount = is_older ? "uint32 cents = 2;" : "optional uint32 cents = 2;";
       text += numbered(
           "message Ask# { string id = 1; uint32 cents = 2; string command_key = 3; }\n"
-          "message Cancel# { string id = 1; string command_key = 3; " +
-          (is_older ? amount : "") +
-          " }\n"
-          "message Done# { string id = 1; uint32 booked = 3; " +
-          amount +
-          " }\n"
-          "message No# { string id = 1; } message Undone# { string id = 1; " +
-          amount + " }\n");
+          "message Cancel# { string id = 1; string command_key = 3; }\n"
+          "message Done# { string id = 1; uint32 booked = 3; optional uint32 cents = 2; }\n"
+          "message No# { string id = 1; } message Undone# { string id = 1; optional uint32 cents = 2; }\n");
     }
     text +=
         "// Orchestrates.\nservice Lead { option (quadrille.v1.orchestration) = {}; rpc Start(Begin) returns "
@@ -80,14 +73,12 @@ struct Trial {
   [[nodiscard]] Outcome create(const pb::Descriptor* type) { return Outcome(factory.GetPrototype(type)->New()); }
 
   std::uint32_t seed;
-  bool is_older;
   std::mt19937 random{seed};
-  Design design{random, is_older};
+  Design design{random};
   pb::DescriptorPool pool{pb::DescriptorPool::generated_pool()};
   pb::DynamicMessageFactory factory{};
   FakeProvider provider{};
   bool is_repaired = false;
-  bool keeps_all = false;  ///< no step fails, and a compensation replies that 0 cents are left to refund
 };
 
 template <class Base>
@@ -107,7 +98,7 @@ struct Lead final : InTrial<quadrille::Orchestrator> {
     return std::make_unique<quadrille::SagaInstance>(trial.create("Data"));
   }
   Outcome new_says() const override { return trial.create("LeadProgress"); }
-  bool takes_only_set_fields() const override { return !trial.is_older; }
+  bool takes_only_set_fields() const override { return true; }
   void begin_with(const pb::Message& command, pb::Message& data) const override {
     quadrille::copy_fields(command, data);
   }
@@ -135,7 +126,7 @@ struct Booker final : InTrial<quadrille::Participant> {
     const auto done = trial.create("Done" + number);
     auto& runner = *runtime_of(step).step_runner();
     const auto code = [&](Signature signature, const pb::Message* undone) -> Outcome {
-      if (signature != (undoes && !trial.is_older ? Signature::undone : Signature::trigger))
+      if (signature != (undoes ? Signature::undone : Signature::trigger))
         return runner.note_no_code(), nullptr;
       const auto& source = undone != nullptr ? *undone : trigger;
       const auto cents = source.GetReflection()->GetUInt32(
@@ -152,9 +143,9 @@ struct Booker final : InTrial<quadrille::Participant> {
   std::string book(quadrille::Step& step, const std::string& number, bool undoes, std::uint32_t cents) {
     const auto account = step.key() + number;
     const auto dice =
-        std::hash<std::string>()(account + "/" + std::to_string(trial.seed)) % 16 + (trial.keeps_all ? 16 : 0);
-    const auto echo = trial.is_older || trial.random() % 2 == 0 ? " cents: " + std::to_string(cents) : "";
-    if (!trial.keeps_all && trial.random() % 4 == 0) throw std::runtime_error("a passing fault");
+        std::hash<std::string>()(account + "/" + std::to_string(trial.seed)) % 16;
+    const auto echo = trial.random() % 2 == 0 ? " cents: " + std::to_string(cents) : "";
+    if (trial.random() % 4 == 0) throw std::runtime_error("a passing fault");
     if (!undoes && (trial.design.pivot != std::stoul(number) || !trial.is_repaired)) {
       if (dice == 0) throw std::runtime_error("a lasting fault");
       if (dice == 1) throw quadrille::Error(quadrille::Disposition::park, "a bug");
@@ -166,7 +157,6 @@ struct Booker final : InTrial<quadrille::Participant> {
     }));
     if (dice == 3 && !trial.is_repaired) throw std::runtime_error("a fault after the call");
     step.give(request, cents);
-    if (undoes && trial.keeps_all) return "cents: 0";
     return undoes ? echo : "done" + number + " { booked: " + std::to_string(cents) + echo + " }";
   }
 };
@@ -177,7 +167,7 @@ const pb::FileDescriptor& checked_contract(Trial& trial) {
   std::ofstream(folder.path() / "amounts.proto") << trial.design.text;
   const Contracts contracts({folder.path()}, {});
   for (const auto& finding : check(contracts))
-    EXPECT_TRUE(finding.severity == Severity::note || (trial.is_older && finding.code == "QDR185")) << finding.message;
+    EXPECT_EQ(finding.severity, Severity::note) << finding.message;
   pb::FileDescriptorProto completed;
   contracts.pool().FindFileByName("amounts.proto")->CopyTo(&completed);
   trial.factory.SetDelegateToGeneratedFactory(true);
@@ -191,31 +181,12 @@ void add_participants(Choreography& system, Trial& trial) {
     system.add(std::unique_ptr<quadrille::Participant>(std::make_unique<Booker>(trial, *file.service(i))));
 }
 
-TEST(RandomOrchestrations, AnOlderClassTakesTheZeroOfACompensationThatHasRun) {
-  const auto fits = [](const Design& design) {
-    return design.owners.size() == 2 && !design.pivot && design.owners[0] != design.owners[1];
-  };
-  std::uint32_t seed = 1;
-  while (!fits(Trial{seed, true}.design)) ++seed;
-  Trial trial{seed, true};
-  trial.keeps_all = true;
-  const auto& owners = trial.design.owners;
-  Choreography system;
-  add_participants(system, trial);
-  const auto begin = trial.create("Begin");
-  ASSERT_TRUE(pb::TextFormat::ParseFromString("id: 'a' cents: 300", begin.get()));
-  const auto saga = system.away(owners[1]).when(*begin);
-  system.advance(90s).back(owners[1]).advance(1min).expect_state(saga, SagaState::cancelled);
-  EXPECT_EQ(system.free(owners[1], "refund a1"), 300);
-  EXPECT_EQ(system.free(owners[0], "refund a0"), 0);
-}
-
 /// QUADRILLE_DESIGNS=N tries more seeds.
 TEST(RandomOrchestrations, BookTheWholeAmountInEveryStepOrInNone) {
   const char* wanted = std::getenv("QUADRILLE_DESIGNS");
   std::map<SagaState, int> ends;
   for (std::uint32_t seed = 1; seed <= (wanted == nullptr ? 18 : std::stoul(wanted)) && !HasFailure(); ++seed) {
-    Trial trial{seed, seed % 3 == 0};
+    Trial trial{seed};
     SCOPED_TRACE("seed " + std::to_string(seed) + "\n" + trial.design.text);
     const auto& owners = trial.design.owners;
     Choreography system(seed);

@@ -34,6 +34,8 @@ class MemoryStage final : public Stage {
   void add(Participant& participant, const contract::Participant& declared,
            google::protobuf::MessageFactory&) override {
     auto& role = roles_.emplace_back(participant);
+    for (const auto& step : declared.steps)
+      if (step.start == contract::Start::command) role.notice_steps.insert(step.name);
     auto& versions = instances_[declared.name];
     if (versions.empty())
       world_->add(role);
@@ -47,8 +49,12 @@ class MemoryStage final : public Stage {
   }
   Answer send(const Command& command, int version) override {
     const auto [instance, role] = instances_.at(command.participant).at(version);
-    auto request = runtime::library_request(*command.message, command.idempotency_key);
-    request.webhook = command.via == Via::webhook;
+    if (command.via == Via::notice) {
+      const runtime::Notice notice{&role->part.step(command.step), command.message->SerializeAsString(),
+                                   runtime::string_field(*command.message, "id"), command.idempotency_key, 24h};
+      return instance->loops->notices().accept(std::span(&notice, 1)) ? Answer::accepted : Answer::send_again;
+    }
+    const auto request = runtime::library_request(*command.message, command.idempotency_key);
     const auto response = instance->loops->commands().run(role->part.step(command.step), *command.message, request);
     if (response.status < 300) return Answer::accepted;
     return response.status == 503 ? Answer::send_again : Answer::refused;
@@ -110,7 +116,7 @@ TEST(RandomEffects, HappenOnceAndAreReversedInCancelledSagas) {
     features.merge(run.features);
   }
   EXPECT_THAT(features, ::testing::IsSupersetOf({"shared", "command", "delay", "loop", "join", "fan-out", "external",
-                                                 "orchestration", "Confirm", "Poke", "Announce", "webhook", "reversal",
+                                                 "orchestration", "Confirm", "Poke", "Announce", "notice", "reversal",
                                                  "resend after 503", "client gives up"}));
 }
 

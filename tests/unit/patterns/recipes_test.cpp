@@ -121,7 +121,7 @@ TEST(FanOut, GathersAnyNumberOfItemsWithAKeyEach) {
   static std::set<std::string> keys;
   struct Calling : basket::Stock {
     basket::ReserveOutcome reserve(const basket::Requested& item, Step& step) override {
-      keys.insert(step.idempotency_key());
+      step.call("reserve", [](const std::string& key) { keys.insert(key); });
       return Stock::reserve(item, step);
     }
   };

@@ -33,7 +33,7 @@ class FailingCommand final : public OutsideCalls {
       return trouble_ == (charges ? "deposit lost" : "receipt lost") ? FakeProvider::Fault::lose_answer
                                                                      : FakeProvider::Fault::none;
     });
-    constexpr std::array troubles{"none",         "not yet",      "not yet",       "retry",
+    constexpr std::array troubles{"none",         "not yet",      "refusal",       "retry",
                                   "bug",          "deposit busy", "receipt busy",  "request lost",
                                   "deposit lost", "receipt lost", "early not yet", "early refusal"};
     constexpr std::array<std::chrono::seconds, 5> pauses{1s, 1s, 2min, 2min, 25h};
@@ -71,6 +71,7 @@ class FailingCommand final : public OutsideCalls {
   void finish_step(Step& step) {
     service_.ask(step, "send", "receipt for the deposit");
     if (trouble_ == "not yet") throw NotYet("the capture is pending");
+    if (trouble_ == "refusal") throw Error(Disposition::park, "the hall is full");
     if (trouble_ == "retry") throw Error(Disposition::retry, "the cache is down");
     if (trouble_ == "bug") throw std::runtime_error("a bug");
   }
@@ -141,9 +142,9 @@ class AbandonedCalls : public OutsideCalls {
     service_.on_give = [this](Step& step, std::int64_t cents) {
       service_.ask(step, "send", "thanks");
       if (charges_) service_.ask(step, "charge", "gift of " + std::to_string(cents), cents);
-      if (gives_up_) throw NotYet("the capture is pending");
+      if (gives_up_) throw Error(Disposition::park, "sold out");
     };
-    ASSERT_EQ(give(5), 503);
+    ASSERT_EQ(give(5), 422);
     key_ = unknown().at(1).key();
     ASSERT_TRUE(settle(unknown().at(0).key(), std::nullopt));
     gives_up_ = false;

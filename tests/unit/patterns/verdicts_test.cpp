@@ -2,16 +2,15 @@
 #include "checker/check.hpp"
 #include "checker/load.hpp"
 #include "core/uuid.hpp"
-#include "hire/hire.quadrille.hpp"
-#include "market/packer.quadrille.hpp"
+#include "hire/hire.steps.hpp"
+#include "market/packer.steps.hpp"
 #include "quadrille/testing/choreography.hpp"
 #include "replay/casefile/case_events.hpp"
 #include "replay/conform/conformance.hpp"
 #include "replay/rerun/rerun.hpp"
 #include "runtime/commands/saga_result.hpp"
-#include "seats/checkout.quadrille.hpp"
+#include "seats/checkout.steps.hpp"
 #include "support/patterns/make.hpp"
-#include "support/patterns/stateless.hpp"
 #include "support/places.hpp"
 #include "testing/world.hpp"
 
@@ -65,14 +64,14 @@ struct Chain {
   }
 };
 
-struct Desk : hire::DeskSteps<> {
-  hire::Booked book(const hire::BookCar&, const State&, Step&) override { return {}; }
-  hire::Rejected reject(const hire::Declined&, const State&, Step&) override { return {}; }
-  UnbookResult unbook(const hire::Declined&, const State&, Step&) override { return v1::Nothing{}; }
+struct Desk : hire::steps::Desk {
+  hire::Booked book(const hire::BookCar&, Step&) override { return {}; }
+  hire::Rejected reject(const hire::Declined&, Step&) override { return {}; }
+  UnbookResult unbook(const hire::Declined&, Step&) override { return v1::Nothing{}; }
 };
 
-struct Bank : hire::BankSteps<> {
-  PayResult pay(const hire::Booked&, const State&, Step&) override { return hire::Declined{}; }
+struct Bank : hire::steps::Bank {
+  PayResult pay(const hire::Booked&, Step&) override { return hire::Declined{}; }
 };
 
 TEST(WaitForTheResult, EndsWithTheEndEventAlthoughACompensationIsOwed) {
@@ -144,8 +143,8 @@ TEST(InnerLoop, IsCountedAnewAfterEachReset) {
   EXPECT_THAT(saga.findings(model), ::testing::Not(too_often));
 }
 
-struct Packer : market::PackerSteps<Stateless> {
-  market::Packed pack(const market::Ready&, const Stateless&, Step&) override { return {}; }
+struct Packer : market::steps::Packer {
+  market::Packed pack(const market::Ready&, Step&) override { return {}; }
 };
 
 TEST(TwoExternalStarts, AreOneSagaInEitherOrder) {
@@ -167,12 +166,12 @@ TEST(TwoExternalStarts, AreOneSagaInEitherOrder) {
 }
 
 /// Its correlation value differs from run to run.
-struct PaymentPage : seats::CheckoutSteps<Stateless> {
-  seats::PageOpened open(const seats::Held&, const Stateless&, Step&) override {
+struct PaymentPage : seats::steps::Checkout {
+  seats::PageOpened open(const seats::Held&, Step&) override {
     return make<seats::PageOpened>("payment_ref: '" + new_uuid() + "'");
   }
-  seats::Paid confirm(const seats::ConfirmPayment&, const Stateless&, Step&) override { return {}; }
-  seats::Expired expire(const v1::Timer&, const Stateless&, Step&) override { return {}; }
+  seats::Paid confirm(const seats::ConfirmPayment&, Step&) override { return {}; }
+  seats::Expired expire(const v1::Timer&, Step&) override { return {}; }
 };
 
 TEST(CommandInAVariation, IsAdmittedAsTheRuntimeAdmitsIt) {

@@ -46,7 +46,7 @@ TEST(ShortForm, MistakesAreReportedWithLineAndFix) {
       {"key: \"order_id\", ", "", "uses options of the short form but has no key"}};
   const embedded::TemporaryFolder folder;
   for (const auto& [before, after, complaint] : mistakes) {
-    auto text = content(root() / "services/purchase/purchase.proto");
+    auto text = content(root() / "contracts/purchase/purchase.proto");
     std::ofstream(folder.path() / "purchase.proto") << text.replace(text.find(before), before.size(), after);
     const auto answer = run({(binaries() / "quadrille").string(), "check", folder.path().string()});
     EXPECT_NE(answer.exit_code, 0);
@@ -56,7 +56,7 @@ TEST(ShortForm, MistakesAreReportedWithLineAndFix) {
 }
 
 TEST(ShortForm, AStarvedJoinIsAWarningUnderEveryPolicy) {
-  auto text = content(root() / "services/purchase/purchase.proto");
+  auto text = content(root() / "contracts/purchase/purchase.proto");
   for (const auto& [before, after] : std::map<std::string, std::string>{
            {"oneof cause { PaymentDeclined declined = 1; PaymentRefunded refunded = 2; }",
             "option (quadrille.v1.trigger).join = ALL; PaymentDeclined declined = 1; PaymentRefunded refunded = 2;"},
@@ -130,7 +130,7 @@ TEST(Hints, LeadToASoundDesign) {
        "} }"}};
   const embedded::TemporaryFolder folder;
   for (const auto& [file, edits] : walks) {
-    auto text = content(root() / "services" / file) + (further.contains(file) ? further.at(file) : "");
+    auto text = content(root() / "contracts" / file) + (further.contains(file) ? further.at(file) : "");
     for (const auto& [before, after, report] : edits) {
       std::ofstream(folder.path() / "saga.proto") << text.replace(text.find(before), before.size(), after);
       EXPECT_THAT(run({(binaries() / "quadrille").string(), "check", folder.path().string()}).output,
@@ -158,7 +158,7 @@ TEST(ShortForm, ATimeoutStillWinsAfterAnEventThatOnlyRepeatsThePivot) {
 
 TEST(ShortForm, ExpandShowsWhatTheTimeoutAndOrFailsStandFor) {
   const auto text =
-      run({(binaries() / "quadrille").string(), "expand", (root() / "services/purchase").string()}).output;
+      run({(binaries() / "quadrille").string(), "expand", (root() / "contracts/purchase").string()}).output;
   for (const auto* part :
        {"rpc Expire(.quadrille.v1.Timer) returns (.purchase.OrderExpired)",
         "rpc Abandon(.purchase.OrderExpired) returns (.purchase.ShipmentRefused)", "settles: \"Abandon\"",
@@ -173,7 +173,7 @@ TEST(ShortForm, GeneratesTheProgressEventsOfAnOrchestrator) {
     std::ofstream(file) << text;
     return run({(binaries() / "quadrille").string(), command, file.string()}).output;
   };
-  auto text = content(root() / "services/patterns/holiday.proto");
+  auto text = content(root() / "contracts/patterns/holiday.proto");
   const std::string listener =
       "message AgencyCompleted {}\n// Confirms trips.\n"
       "service Mail { rpc Tell(AgencyCompleted) returns (quadrille.v1.Nothing); }\n";
@@ -187,8 +187,8 @@ TEST(ShortForm, GeneratesTheProgressEventsOfAnOrchestrator) {
 
 TEST(ShortForm, ExampleHasAtMost75LinesAndNoGuard) {
   int count = 0;
-  for (const auto* name : {"purchase.proto", "steps.hpp", "main.cpp"}) {
-    std::ifstream file(root() / "services/purchase" / name);
+  for (const auto* name : {"contracts/purchase/purchase.proto", "services/purchase/steps.hpp", "services/purchase/main.cpp"}) {
+    std::ifstream file(root() / name);
     for (std::string line; std::getline(file, line);) {
       count += line.empty() ? 0 : 1;
       EXPECT_LE(line.size(), 120U);

@@ -1,7 +1,8 @@
 #include "quadrille/testing/explore.hpp"
 
-#include "older_card.hpp"
+#include "card.hpp"
 #include "quadrille/testing/message.hpp"
+#include "steps.hpp"
 
 #include <gmock/gmock.h>
 
@@ -74,19 +75,6 @@ TEST(Explorer, FindsAnExceptionInPlaceOfARefusal) {
   EXPECT_THAT(failure_of<Till>(), HasSubstr("payment.Charge is stuck: no money"));
 }
 
-TEST(Explorer, FindsAnOlderRefundWithoutItsGuard) {
-  struct Till : PaymentSteps<> {
-    ChargeResult charge(const OrderPlaced& order, const State&, Step& step) override {
-      return Payment().charge(order, step);
-    }
-    PaymentRefunded refund(const ShipmentRefused&, const State&, Step& step) override {
-      step.give("balance/ada", 349);
-      return {};
-    }
-  };
-  EXPECT_THAT(failure_of<Till>(), AllOf(HasSubstr("by 349"), HasSubstr("the 15 min of order.Expire")));
-}
-
 template <class Till>
 Explored explore_card() {
   return explore_saga(
@@ -94,17 +82,17 @@ Explored explore_card() {
         auto payment = std::make_unique<Till>();
         payment->provider = {std::bind_front(&FakeProvider::create_charge, &fake),
                              std::bind_front(&FakeProvider::refund, &fake)};
-        system.add<Order>().add(std::move(payment)).template add<Shipping>().resource("shipping", "stock/book", 1);
-        system.when(message<PlaceOrder>("order_id: '1' item: 'book' cents: 300"));
+        system.add<card::Order>().add(std::move(payment)).template add<card::Shipping>().resource("shipping", "stock/book", 1);
+        system.when(message<card::PlaceOrder>("order_id: '1' item: 'book' cents: 300"));
       },
       {.depth = 2});
 }
 
 TEST(Explorer, ComparesTheProviderWithTheSagas) {
-  struct Till : CardPayment {
-    PaymentRefunded refund(const ShipmentRefused&, Step&, const State&) override { return {}; }
+  struct Till : card::CardPayment {
+    card::PaymentRefunded refund(const card::PaymentCharged&, Step&, const card::ShipmentRefused&) override { return {}; }
   };
-  EXPECT_TRUE(explore_card<CardPayment>().is_complete);
+  EXPECT_TRUE(explore_card<card::CardPayment>().is_complete);
   EXPECT_THAT(explore_card<Till>, ::testing::ThrowsMessage<std::runtime_error>(HasSubstr("was not reversed")));
 }
 

@@ -85,7 +85,7 @@ TEST(IntegerKey, ChangesNoFindingAndNoGraph) {
     return checked.output + quadrille::tool({"graph", folder.path()}).output;
   };
   for (const auto& contract :
-       {quadrille::content(quadrille::root() / "services/card/card.proto"),
+       {quadrille::content(quadrille::root() / "contracts/card/card.proto"),
         quadrille::content(quadrille::root() / "tests/unit/short/callback.proto"), orchestrated}) {
     const auto with_integers = std::regex_replace(contract, std::regex(R"(string (\w+_id|locator) )"), "uint64 $1 ");
     ASSERT_NE(with_integers, contract);

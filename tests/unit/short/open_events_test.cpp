@@ -2,7 +2,6 @@
 #include "contract/expand.hpp"
 #include "fallback_pivot.steps.hpp"
 #include "local_servers/embedded/child_process.hpp"
-#include "overdue_timer.quadrille.hpp"
 #include "overdue_timer.steps.hpp"
 #include "quadrille/testing/choreography.hpp"
 #include "quadrille/testing/message.hpp"
@@ -31,17 +30,6 @@ TEST(ImpliedOpenEvents, AnOverdueOrderIsStillAccepted) {
   const auto saga = system.when(message<slow::Buy>("id: '1'"));
   system.advance(20min).back("risk").advance(1min).expect_state(saga, SagaState::completed);
   EXPECT_EQ(system.count<slow::Overdue>(), 1);
-}
-
-TEST(ImpliedOpenEvents, TheTimerOfAnOlderBaseClassStillDecides) {
-  struct Order : slow::OrderSteps<>::WithRules {
-    slow::Accepted accept(const slow::Checked&, Step&) override { return {}; }
-  };
-  Choreography system;
-  system.add<Order>().add<slow::steps::Risk>().away("risk").when(message<slow::Buy>("id: '1'"));
-  system.advance(20min).back("risk").advance(1min);
-  EXPECT_EQ(system.count<slow::Checked>(), 1);
-  EXPECT_EQ(system.count<slow::Accepted>(), 0);
 }
 
 TEST(ImpliedOpenEvents, APaymentCountsAfterTheReminderButNotAfterTheExpiry) {

@@ -1,6 +1,5 @@
 // When a failed step runs again, and under which idempotency key.
 #include "card.hpp"
-#include "card.quadrille.hpp"
 #include "quadrille/testing/message.hpp"
 #include "quadrille/testing/provider.hpp"
 #include "testing/world.hpp"
@@ -191,65 +190,6 @@ TEST(RefuseCommand, AnswersItsClientAndParksAnyOtherStep) {
   Choreography system;
   system.add<Order>().add<Picky>().add<Shipping>().when(message<PlaceOrder>("order_id: '1'"));
   EXPECT_THAT(system.stuck("payment"), Contains(HasSubstr("only a command can call refuse_command")));
-}
-
-/// An older class whose charge is parked after the provider has answered, until `is_broken` is cleared.
-struct OlderCharge : PaymentSteps<>::WithRules {
-  ChargeResult charge(const OrderPlaced& order, Step& step) override {
-    auto charged = quadrille::from<PaymentCharged>(order);
-    charged.set_charge_id(step.call("charge", [&](const auto& key) { return fake.create_charge(key, "1", 300); }));
-    if (is_broken) throw Error(Disposition::park, "the table is missing");
-    return charged;
-  }
-  PaymentRefunded send_back(const std::string& id, Step& step) {
-    step.call("refund", [&](const auto& key) { fake.refund(key, id); });
-    return {};
-  }
-
-  FakeProvider fake;
-  bool is_broken = true;
-};
-struct OlderFromEvent : OlderCharge {
-  PaymentRefunded refund(const PaymentCharged& charged, Step& step) override {
-    return send_back(charged.charge_id(), step);
-  }
-};
-struct OlderFromState : OlderCharge {
-  PaymentRefunded refund(const ShipmentRefused&, Step& step, const State& state) override {
-    return send_back(state.last<PaymentCharged>().charge_id(), step);
-  }
-};
-struct OlderWithGuard : OlderCharge {
-  PaymentRefunded refund(const ShipmentRefused&, Step& step, const State& state) override {
-    if (!state.has<PaymentCharged>()) return {};
-    return send_back(step.standing_calls("Charge").at(0).answer, step);
-  }
-};
-struct OlderFromCallAndState : OlderCharge {
-  PaymentRefunded refund(const ShipmentRefused&, Step& step, const State& state) override {
-    const auto charges = step.standing_calls("Charge");
-    return state.last<PaymentCharged>().cents() == 0 ? PaymentRefunded() : send_back(charges.at(0).answer, step);
-  }
-};
-
-template <class Service>
-class OlderRefund : public ::testing::Test {};
-using OlderRefunds = ::testing::Types<OlderFromEvent, OlderFromState, OlderWithGuard, OlderFromCallAndState>;
-TYPED_TEST_SUITE(OlderRefund, OlderRefunds, ::testing::internal::DefaultNameGenerator);
-
-TYPED_TEST(OlderRefund, WaitsIfItNeedsTheOutcomeOfItsStep) {
-  auto owned = std::make_unique<TypeParam>();
-  auto& payment = *owned;
-  Choreography system;
-  system.add<Order>().add(std::unique_ptr<quadrille::Participant>(std::move(owned))).template add<Shipping>();
-  const auto saga = system.when(message<PlaceOrder>("order_id: '1' cents: 300"));
-  system.advance(2h).expect_state(saga, SagaState::stuck);
-  EXPECT_EQ(system.count<PaymentRefunded>(), 0);
-
-  payment.is_broken = false;
-  system.retry("payment").advance(5min).expect_state(saga, SagaState::cancelled);
-  EXPECT_EQ(payment.fake.balance(), 0);
-  EXPECT_EQ(payment.fake.requests(), 2U);
 }
 
 }  // namespace

@@ -1,17 +1,17 @@
-#include "decimal.quadrille.hpp"
-#include "deposit.quadrille.hpp"
-#include "lease.quadrille.hpp"
-#include "purchase.quadrille.hpp"
+#include "contract/fingerprint.hpp"
+#include "decimal.steps.hpp"
+#include "deposit.steps.hpp"
+#include "lease.steps.hpp"
+#include "purchase.steps.hpp"
 #include "quadrille/testing.hpp"
 #include "quadrille/testing/explore.hpp"
 #include "quadrille/testing/message.hpp"
-#include "rematch.quadrille.hpp"
-#include "replan.quadrille.hpp"
+#include "rematch.steps.hpp"
 #include "runtime/calls/call_journal.hpp"
 #include "runtime/steps/unit_of_work.hpp"
 #include "steps.hpp"
 #include "testing/world.hpp"
-#include "voucher.quadrille.hpp"
+#include "voucher.steps.hpp"
 
 #include <gmock/gmock.h>
 
@@ -25,7 +25,7 @@ using ::testing::Contains;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-struct Desk : DeskSteps<>::WithRules {
+struct Desk : steps::Desk {
   Asked ask(const AskForLease& command, Step&, const State&) override { return from<Asked>(command); }
   CountResult count(const Lacking& lacking, Step& step) override {
     if (step.round().last) return GaveUp{};
@@ -46,7 +46,7 @@ struct Debt {
   void restore(const Repaid& stored) { cents = stored.cents(); }
 };
 
-struct Bank : BankSteps<Debt>::WithRules {
+struct Bank : steps::BankWith<Debt> {
   DebitResult debit(const Due& due, Step& step) override {
     if (step.take(step.key(), from<Debited>(due).cents())) return from<Debited>(due);
     return from<Lacking>(due);
@@ -57,7 +57,7 @@ struct Bank : BankSteps<Debt>::WithRules {
   }
 };
 
-struct Depot : DepotSteps<>::WithRules {
+struct Depot : steps::Depot {
   HandOverResult hand_over(const Debited& debited, Step& step) override {
     if (step.take("lock", 1) && step.take("bicycle", 1)) return HandedOver{};
     return from<Refused>(debited);
@@ -102,32 +102,52 @@ TEST(Rules, ACompensationFindsItsEventBehindASnapshot) {
   EXPECT_EQ(system.free("bank", "ada"), 9000);
 }
 
+/// The compiler rejects `voucher::steps::Safe`, as it sees the whole design. It would not if each service had its own file.
+struct Safe : quadrille::detail::StepsBase {
+  using State = quadrille::EventHistory<voucher::Drawn, voucher::Restored>;
+  using Folded = quadrille::AggregateOf<State, voucher::Drawn, voucher::Restored>;
+
+  static voucher::Drawn draw(const voucher::Wanted& wanted, Step& step, const auto&...) {
+    EXPECT_TRUE(step.take(wanted.series(), 1));
+    return from<voucher::Drawn>(wanted);
+  }
+  static voucher::Restored restore(const voucher::Vetoed&, Step& step, const auto&...) { return NoCode(step); }
+  static voucher::Restored restore(const voucher::Drawn& drawn, Step& step, const auto&...) {
+    step.give(drawn.series(), 1);
+    return {};
+  }
+
+  const quadrille::detail::StepTable& step_table() const override {
+    using Rows = quadrille::detail::Rows<Safe>;
+    static const quadrille::detail::StepTable table{
+        Rows::with_code<voucher::Drawn, voucher::Wanted>([](auto&, auto&... in) { return draw(in...); }),
+        Rows::with_code<voucher::Restored, voucher::Vetoed, voucher::Drawn>([](auto&, auto&... in) { return restore(in...); })};
+    return table;
+  }
+  const google::protobuf::ServiceDescriptor& contract() const override { return ServiceOf<voucher::Drawn>("Safe"); }
+  std::string_view fingerprint() const override { return print; }
+  std::unique_ptr<quadrille::Aggregate> new_aggregate() const override { return NewAggregate<Folded>(); }
+
+  std::string print = quadrille::contract::fingerprint(ServiceOf<voucher::Drawn>("Safe"));
+};
+
 TEST(Rules, ACompensationOnAnotherAggregateWaitsForItsStep) {
-  struct Auditor : voucher::AuditorSteps<>::WithRules {
+  struct Auditor : voucher::steps::Auditor {
     voucher::Vetoed veto(const voucher::Wanted&, Step&) override { return {}; }
   };
-  struct Counter : voucher::CounterSteps<>::WithRules {
+  struct Counter : voucher::steps::Counter {
     voucher::Wanted want(const voucher::WantVoucher& command, Step&) override { return from<voucher::Wanted>(command); }
   };
-  struct Safe : voucher::SafeSteps<>::WithRules {
-    voucher::Drawn draw(const voucher::Wanted& wanted, Step& step) override {
-      EXPECT_TRUE(step.take(wanted.series(), 1));
-      return from<voucher::Drawn>(wanted);
-    }
-    voucher::Restored restore(const voucher::Drawn& drawn, Step& step) override {
-      step.give(drawn.series(), 1);
-      return {};
-    }
-  };
   Choreography system;
-  system.add<Counter>().add<Auditor>().add<Safe>().resource("safe", "spring", 5).fail("safe", "Draw", 2);
+  system.add<Counter>().add<Auditor>().add(std::unique_ptr<quadrille::Participant>(std::make_unique<Safe>()));
+  system.resource("safe", "spring", 5).fail("safe", "Draw", 2);
   const auto saga = system.when(message<voucher::WantVoucher>("id: '1' series: 'spring'"));
   system.advance(1h).expect_state(saga, SagaState::cancelled);
   EXPECT_EQ(system.free("safe", "spring"), 5);
 }
 
 TEST(Rules, ARefusalThatKeepsWhatAddHasTakenWarnsOnce) {
-  struct Charging : DepotSteps<>::WithRules {
+  struct Charging : steps::Depot {
     HandOverResult hand_over(const Debited&, Step& step) override {
       EXPECT_TRUE(step.add("fees", -1));
       return Refused{};
@@ -150,7 +170,7 @@ TEST(ShortForm, CompletionKeepsOnlyTheWrittenJsonNames) {
 
 /// Runs `code` in a step that refuses. Returns what is free of two resources that began with 10.
 std::pair<std::int64_t, std::int64_t> after_refusal(std::function<void(quadrille::Step&)> code) {
-  struct Refusing : DepotSteps<>::WithRules {
+  struct Refusing : steps::Depot {
     HandOverResult hand_over(const Debited&, Step& step) override {
       body(step);
       return Refused{};
@@ -185,16 +205,15 @@ TEST(Rules, ARefusalUndoesAnExchangeButNotAFeeOrAGift) {
   EXPECT_THROW(after_refusal([](auto& step) { step.give("a", INT64_MAX); }), quadrille::Error);
 }
 
-TEST(Rules, ADeclinedCallIsNotRefundedByACompensationThatIgnoresCalls) {
-  struct Card : purchase::PaymentSteps<>::WithRules {
+TEST(Rules, ADeclinedCallIsNotRefunded) {
+  struct Card : purchase::steps::Payment {
     ChargeResult charge(const purchase::OrderPlaced&, Step& step) override {
-      step.outside("charge", [](const std::string&) {});
+      step.call("charge", [](const std::string&) {});
       return purchase::PaymentDeclined{};
     }
     purchase::PaymentRefunded refund(const purchase::PaymentCharged&, Step& step) override {
       step.give("points", 5);
-      const auto key = step.idempotency_key();
-      ADD_FAILURE() << "refunded under " << key;
+      ADD_FAILURE() << "refunded";
       return {};
     }
   };
@@ -207,17 +226,17 @@ TEST(Rules, ADeclinedCallIsNotRefundedByACompensationThatIgnoresCalls) {
 }
 
 TEST(Rules, ACompensationThatCannotTellWhichOfItsStepsRanIsParked) {
-  struct Payment : deposit::PaymentSteps<>::WithRules {
+  struct Payment : deposit::steps::Payment {
     deposit::Deposited deposit(const deposit::Placed&, Step&) override { return {}; }
     deposit::Charged charge(const deposit::Checked&, Step&) override { return {}; }
     deposit::Refunded refund(const deposit::Refused&, Step&) override { return {}; }
   };
-  struct Shipping : deposit::ShippingSteps<>::WithRules {
+  struct Shipping : deposit::steps::Shipping {
     ShipResult ship(const deposit::Charged&, Step&) override { return deposit::Refused{}; }
   };
   for (const bool is_checked : {true, false}) {
     Choreography system;
-    system.add<deposit::OrderSteps<>>().add<Payment>().add<Shipping>().add<deposit::RiskSteps<>>();
+    system.add<deposit::steps::Order>().add<Payment>().add<Shipping>().add<deposit::steps::Risk>();
     if (!is_checked) system.away("risk");
     const auto saga = system.when(message<deposit::Buy>("id: '1'"));
     system.advance(1h).expect_state(saga, is_checked ? SagaState::cancelled : SagaState::stuck);
@@ -225,7 +244,7 @@ TEST(Rules, ACompensationThatCannotTellWhichOfItsStepsRanIsParked) {
 }
 
 TEST(Rules, ASharedAggregateGetsNoAmountFromACompensationWithNothingToUndo) {
-  struct Payment : decimal::PaymentSteps<>::WithRules {
+  struct Payment : decimal::steps::Payment {
     decimal::Charged charge(const decimal::Checked&, Step&) override { return {}; }
     decimal::Refunded refund(const decimal::Charged&, Step&) override { return {}; }
   };
@@ -235,19 +254,18 @@ TEST(Rules, ASharedAggregateGetsNoAmountFromACompensationWithNothingToUndo) {
 }
 
 TEST(Rules, AnEventCanLeaveItsQuestionOpen) {
-  struct Player : rematch::PlayerSteps<>::WithRules {
+  struct Player : rematch::steps::Player {
     rematch::Entered enter(const rematch::EnterMatch&, Step& step) override {
       step.call("fee", [](const std::string&) {});
       return {};
     }
     RepayResult repay(const rematch::Entered&, Step& step) override {
-      EXPECT_EQ(step.standing_calls("Enter").size(), 1U);
       if (!step.round().last) return rematch::Postponed{};
       step.give("fee", 1);
       return rematch::Repaid{};
     }
   };
-  struct Umpire : rematch::UmpireSteps<>::WithRules {
+  struct Umpire : rematch::steps::Umpire {
     ScoreResult score(const rematch::Served&, Step& step) override {
       if (step.take("luck", 1)) return rematch::Won{};
       return rematch::Missed{};
@@ -300,10 +318,10 @@ struct LateCharge {
   World world;
 };
 
-TEST(Rules, AnOlderStepThatContradictsTheSagaIsRolledBackAndItsCallListed) {
-  struct Unguarded : purchase::ShippingSteps<> {
-    ShipResult ship(const purchase::PaymentCharged&, const State&, Step& step) override {
-      step.outside("book a van", [](const std::string&) {});
+TEST(Rules, AStepThatWouldContradictTheSagaHasNoEffectAndMakesNoCall) {
+  struct Unguarded : purchase::steps::Shipping {
+    ShipResult ship(const purchase::PaymentCharged&, Step& step) override {
+      step.call("book a van", [](const std::string&) { ADD_FAILURE() << "booked"; });
       EXPECT_TRUE(step.add("stock/book", -1));
       return purchase::ParcelShipped{};
     }
@@ -313,44 +331,7 @@ TEST(Rules, AnOlderStepThatContradictsTheSagaIsRolledBackAndItsCallListed) {
   EXPECT_EQ(run.books(), 5);
   EXPECT_EQ(
       quadrille::runtime::unknown_calls(*run.world.actor("shipping").store.begin(), run.world.clock().now(), 9).size(),
-      1U);
-}
-
-TEST(Rules, AnOlderStepMayHandleALateArrivalOnPurpose) {
-  struct Careful : purchase::ShippingSteps<> {
-    static bool ship(const purchase::PaymentCharged&, Step& step) {
-      return step.add("stock/book", 2);
-    }  // a helper with the newer parameters
-    ShipResult ship(const purchase::PaymentCharged& order, const State& state, Step& step) override {
-      if (state.empty()) return purchase::ParcelShipped{};
-      EXPECT_TRUE(ship(order, step));
-      return purchase::ShipmentRefused{};
-    }
-  } shipping;
-  LateCharge run(shipping);
-  EXPECT_THAT(run.types(), Contains("purchase.ShipmentRefused").Times(2));
-  EXPECT_THAT(run.types(), Contains("purchase.PaymentRefunded").Times(1));
-  EXPECT_EQ(run.books(), 7);
-  EXPECT_EQ(run.standing(run.world.recorded()).state, quadrille::history::State::cancelled);
-}
-
-TEST(Rules, AnOlderStepWithoutCodeRunsInEachRoundBesideItsCompensation) {
-  struct Order : replan::OrderSteps<> {
-    RetryResult retry(const replan::Refused&, const State&, Step&) override { return replan::Again{}; }
-  };
-  struct Shipping : replan::ShippingSteps<> {
-    ShipResult ship(const replan::Reserved&, const State& state, Step&) override {
-      if (state.empty()) return replan::Refused{};
-      return replan::Shipped{};
-    }
-  };
-  struct Stock : replan::StockSteps<> {
-    ReleaseResult release(const replan::Undo&, const State&, Step&) override { return replan::Released{}; }
-  };
-  Choreography system;
-  system.add<Order>().add<Shipping>().add<Stock>().add<replan::PlannerSteps<>>();
-  const auto saga = system.when(message<replan::Buy>("id: '1'"));
-  EXPECT_EQ(system.advance(1h).state(saga), SagaState::completed);
+      0U);
 }
 
 TEST(Rules, ASagaThatAnEarlierReleaseShippedAndRefundedIsStuck) {

@@ -1,5 +1,5 @@
 #include "history/rules.hpp"
-#include "rematch.quadrille.hpp"
+#include "rematch.steps.hpp"
 #include "runtime/steps/step_runner.hpp"
 
 #include <gtest/gtest.h>

@@ -31,7 +31,7 @@ void expect_hints(const std::string& contract, const std::vector<Slip>& slips) {
 }
 
 TEST(Slips, InAChoreographyGetTheirWord) {
-  expect_hints(content(root() / "services/purchase/purchase.proto"),
+  expect_hints(content(root() / "contracts/purchase/purchase.proto"),
                {{", kind: PIVOT", "", "add kind: PIVOT to Ship"},
                 {R"(, compensated_by: "Refund")", "", R"(add compensated_by: "Refund" to Charge)"},
                 {R"("Refund")", R"("PaymentRefunded")", R"(write "Refund")"},
@@ -45,7 +45,7 @@ TEST(Slips, InAChoreographyGetTheirWord) {
 }
 
 TEST(Slips, OfACommandBesideItsOwnPivotGetTheirWord) {
-  auto contract = content(root() / "services/patterns/booking.proto");
+  auto contract = content(root() / "contracts/patterns/booking.proto");
   contract.insert(contract.find("  rpc Expire("), R"(rpc Decline(DeclinePayment) returns (PaymentExpired) {
     option (quadrille.v1.step) = { continues: "PageOpened", settles: "Expire" };
   })");
@@ -101,7 +101,7 @@ TEST(Slips, ASuccessThatIsOnlyNamedLikeARefusalGetsANote) {
 }
 
 TEST(Slips, ThatKeepATimeoutFromAnExternalPivotAreReported) {
-  auto contract = content(root() / "services/purchase/purchase.proto") +
+  auto contract = content(root() / "contracts/purchase/purchase.proto") +
                   R"(option (quadrille.v1.broker_stream) = { name: "S", subject: "s.>" };)";
   const auto add = [&](const std::string& place, const std::string& text) {
     contract.insert(contract.find(place) + place.size(), text);

@@ -1,14 +1,12 @@
 #include "steps.hpp"
 
-#include "errand.quadrille.hpp"
-#include "older_card.hpp"
+#include "errand.steps.hpp"
 #include "quadrille/from.hpp"
 #include "quadrille/history.hpp"
 #include "quadrille/result.hpp"
 #include "quadrille/testing.hpp"
 #include "quadrille/testing/choreography.hpp"
 #include "quadrille/testing/message.hpp"
-#include "quadrille/testing/provider.hpp"
 
 #include <gmock/gmock.h>
 
@@ -43,34 +41,18 @@ TEST(ShortSteps, FromCopiesByNameAndRefusesAnotherType) {
 TEST(ShortSteps, OnlyCommandsWithoutARouteGetTheDefaultOne) {
   quadrille::Edge edge;
   Order().add_routes(edge);
-  errand::BossSteps().add_routes(edge);
+  errand::steps::Boss().add_routes(edge);
   ASSERT_EQ(edge.commands().size(), 2U);
   EXPECT_EQ(edge.commands()[0].path, "/orders");
   EXPECT_EQ(edge.commands()[1].path, "/start");
 }
 
-TEST(ShortSteps, OlderCardIsChargedOnceAndRefundedUnderEveryFault) {
-  using quadrille::testing::FakeProvider;
-  const auto story = [](Choreography& system, FakeProvider& fake) {
-    fake.limit(FakeProvider::strict());
-    auto payment = std::make_unique<CardPayment>();
-    payment->provider.charge = std::bind_front(&FakeProvider::create_charge, &fake);
-    payment->provider.refund = std::bind_front(&FakeProvider::refund, &fake);
-    system.add<Order>().add(std::move(payment)).add<Shipping>();
-    system.when(message<PlaceOrder>("order_id: '1' item: 'lamp' cents: 300"));
-  };
-  const auto found = quadrille::testing::explore_calls(story, 2);
-  EXPECT_GT(found.runs, 5U);
-  EXPECT_THAT(found.violations, ::testing::IsEmpty());
-}
-
-struct Runner : errand::RunnerSteps<> {
-  errand::Fetched fetch(const errand::FetchItem& command, const State&, Step&) override {
+struct Runner : errand::steps::Runner {
+  errand::Fetched fetch(const errand::FetchItem& command, Step&) override {
     return message<errand::Fetched>("receipt: 'one " + command.item() + "'");
   }
-  NoteResult note(const errand::Completed& completed, const State&, Step&) override {
+  void note(const errand::Completed& completed, Step&) override {
     receipt = completed.notes().receipt();
-    return {};
   }
   std::string receipt;
 };
@@ -79,7 +61,7 @@ TEST(ShortSteps, OrchestratorNeedsNoCode) {
   auto owned = std::make_unique<Runner>();
   const auto& runner = *owned;
   Choreography system;
-  system.add<errand::BossSteps>().add(std::move(owned));
+  system.add<errand::steps::Boss>().add(std::move(owned));
   system.expect_state(system.when(message<errand::StartErrand>("id: '1' item: 'tea'")), SagaState::completed);
   EXPECT_EQ(runner.receipt, "one tea");
 }

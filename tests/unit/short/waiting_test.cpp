@@ -1,4 +1,4 @@
-// A compensation waits for its step's outcome beside other steps, in a loop, and after an older form of call.
+// A compensation waits for its step's outcome beside other steps, in a loop, and while its step polls.
 #include "card.hpp"
 #include "contract/undo_loops.hpp"
 #include "fallback.steps.hpp"
@@ -65,11 +65,11 @@ TEST(WaitingCompensation, HoldsUpTheOtherStepsOfItsTrigger) {
   EXPECT_EQ(bank.fake.balance(), 0);
 }
 
-TEST(WaitingCompensation, GoesOnWhenTheTimerOfItsStepIsCancelled) {
+TEST(WaitingCompensation, IsStuckWhenTheTimerOfItsStepIsCancelled) {
   using namespace withdrawal;
   struct Payment : steps::Payment {
     Charged charge(const quadrille::v1::Timer&, Step& step) override {
-      step.outside("charge", [](const std::string&) {});
+      step.call("charge", [](const std::string&) {});
       throw quadrille::NotYet("the bank has not confirmed");
     }
     Dropped drop(const Late&, Step&) override { return {}; }
@@ -79,8 +79,9 @@ TEST(WaitingCompensation, GoesOnWhenTheTimerOfItsStepIsCancelled) {
     Shipped ship(const Charged&, Step&) override { return {}; }
   };
   Choreography system;
-  system.add<steps::Order>().add<Clock>().add<Payment>().when(message<Buy>("id: '1'"));
-  EXPECT_EQ(system.advance(1h).count<Cancelled>(), 1);
+  const auto saga = system.add<steps::Order>().add<Clock>().add<Payment>().when(message<Buy>("id: '1'"));
+  system.advance(1h).expect_state(saga, SagaState::stuck);
+  EXPECT_EQ(system.count<Cancelled>(), 0);
 }
 
 TEST(PostponedTimer, IsStuckAfterAnHourAndStillRuns) {
@@ -164,14 +165,14 @@ TEST(WaitingCompensation, IsNotSkippedBecauseItHasUndoneAnEarlierRound) {
   EXPECT_EQ(bank.fake.balance(), 0);
 }
 
-TEST(WaitingCompensation, AlsoWaitsForAPollOfTheOlderFunction) {
+TEST(WaitingCompensation, AlsoWaitsForAStepThatPollsAfterItsCall) {
   using namespace card;
   struct Payment : steps::Payment {
     explicit Payment(Bank& shared) : bank(shared) {}
     ChargeResult charge(const OrderPlaced&, Step& step) override {
       PaymentCharged charged;
       charged.set_charge_id(
-          step.outside("charge", [&](const auto& key) { return bank.fake.create_charge(key, "1", 300); }));
+          step.call("charge", [&](const auto& key) { return bank.fake.create_charge(key, "1", 300); }));
       if (bank.is_broken) throw quadrille::NotYet("the bank has not confirmed");
       return charged;
     }

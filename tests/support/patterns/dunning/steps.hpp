@@ -12,7 +12,7 @@ struct Invoices : steps::Invoice {
   Issued issue(const IssueInvoice&, Step&) override { return {}; }
   ChargeOutcome charge(const Due&, Step& step) override {
     ChargeOutcome outcome;
-    if (step.outside("charge", provider))
+    if (step.call("charge", provider))
       outcome.mutable_paid();
     else
       outcome.mutable_declined();

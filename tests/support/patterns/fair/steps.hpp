@@ -1,7 +1,6 @@
 #pragma once
 
 #include "fair/fair.steps.hpp"
-#include "quadrille/outside.hpp"
 #include "quadrille/quadrille.hpp"
 
 #include <functional>
@@ -10,11 +9,14 @@ namespace fair {
 
 struct Visit {
   std::uint32_t seats = 0;
-  void apply(const Ordered& ordered) { seats = ordered.seats(); }
+  std::uint32_t tries = 1;  ///< to pay
+  void apply(const Ordered& ordered) { *this = {.seats = ordered.seats()}; }
+  void apply(const Repeated& /*event*/) { ++tries; }
   void apply(const google::protobuf::Message& /*event*/) {}
 };
 
-/// Takes "charge", "send" or "reverse", the key, the request and the amount. False for a decline.
+/// Takes "charge", "send" or "reverse", the key, the request and the amount. False for a decline. A reversal
+/// has the request of the charge that it reverses.
 using Provider = std::function<bool(const std::string&, const std::string&, const std::string&, std::int64_t)>;
 
 constexpr std::int64_t ticket_cents = 1900;
@@ -27,13 +29,11 @@ struct Fair : steps::FairWith<Visit> {
 
   bool ask(Step& step, const std::string& action, const std::string& what, std::int64_t cents = 0) const {
     const auto request = what + " of " + step.key();
-    return step.outside(request, [&](const std::string& key) { return provider(action, key, request, cents); });
+    return step.call(request, [&](const std::string& key) { return provider(action, key, request, cents); });
   }
-  void reverse_calls(Step& step, const char* undone) const {
-    for (const auto& call : step.calls(undone))
-      if (call.answer_as<bool>() != false && !call.request.starts_with("receipt"))
-        static_cast<void>(step.outside("reverse " + call.key,
-                                       [&](const std::string& key) { return provider("reverse", key, call.key, 0); }));
+  void reverse(Step& step, const std::string& what) const {
+    const auto charge = what + " of " + step.key();
+    step.call("reverse " + charge, [&](const std::string& key) { return provider("reverse", key, charge, 0); });
   }
 
   Ordered order(const OrderTickets& command, Step& step) override {
@@ -87,12 +87,12 @@ struct Fair : steps::FairWith<Visit> {
     ask(step, "send", "reminder");
     return {};
   }
-  Released release(const ReleaseCause&, Step& step) override {
-    reverse_calls(step, "Reserve");
+  Released release(const ReleaseCause&, Step& step, const Visit& visit) override {
+    for (std::uint32_t number = 1; number <= visit.seats; ++number) reverse(step, "seat " + std::to_string(number));
     return {};
   }
-  Refunded refund(const Released&, Step& step) override {
-    reverse_calls(step, "Pay");
+  Refunded refund(const Released&, Step& step, const Visit& visit) override {
+    reverse(step, "ticket, try " + std::to_string(visit.tries));
     return {};
   }
   void give(const Donate& command, Step& step) override { static_cast<void>(step.add("donations", command.cents())); }

@@ -1,26 +1,21 @@
 #pragma once
 
 #include "kiosk/kiosk.steps.hpp"
+#include "support/patterns/ledger.hpp"
 
 #include <functional>
 
 namespace kiosk {
 
-/// Takes "charge", "parcel", "mail" or "refund", the key, and the sale or the id of a charge.
+/// Takes "charge", "parcel", "mail" or "refund", the key, and the sale. A refund may name the id of a charge instead.
 using Provider = std::function<std::string(const std::string&, const std::string&, const std::string&)>;
 constexpr std::int64_t price = 1000;
 
 struct Kiosk : steps::Kiosk {
   Provider provider;
-  bool is_released = false;  ///< uses Step::outside()
 
   std::string ask(Step& step, const std::string& action, const std::string& subject) const {
-    const auto call = [&](const std::string& key) { return provider(action, key, subject); };
-    return is_released ? step.outside(action + " " + subject, call) : step.call(action + " " + subject, call);
-  }
-  void refund_all(Step& step) const {
-    for (const auto& charge : step.standing_calls("Charge"))
-      if (!charge.answer.empty()) ask(step, "refund", charge.answer);
+    return step.call(action + " " + subject, [&](const std::string& key) { return provider(action, key, subject); });
   }
 
   Opened open(const OpenSale& sale, Step&) override { return quadrille::from<Opened>(sale); }
@@ -34,7 +29,7 @@ struct Kiosk : steps::Kiosk {
     return Shipped{};
   }
   Refunded refund(const SoldOut&, Step& step) override {
-    refund_all(step);
+    ask(step, "refund", step.key());
     return {};
   }
   Mailed mail(const Shipped& sale, Step& step) override {
@@ -42,7 +37,7 @@ struct Kiosk : steps::Kiosk {
     return {};
   }
   Returned take_back(const ReturnItem&, Step& step) override {
-    refund_all(step);
+    ask(step, "refund", step.key());
     return {};
   }
 };
@@ -52,7 +47,12 @@ Provider provider_of(auto& cards, auto& mails) {
   return [&](const std::string& action, const std::string& key, const std::string& subject) {
     if (action == "charge" || action == "parcel")
       return cards.create_charge(key, action + " " + subject, action == "charge" ? price : 0);
-    action == "mail" ? mails.send(key, "mail " + subject) : cards.refund(key, subject);
+    if (action == "mail") {
+      mails.send(key, "mail " + subject);
+    } else {
+      const auto charge = patterns::entry_of(cards, "charge " + subject);
+      cards.refund(key, charge ? charge->id : subject);
+    }
     return std::string();
   };
 }
