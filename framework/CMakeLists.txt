@@ -24,7 +24,6 @@ add_subdirectory(runtime)
 add_subdirectory(provider)
 add_subdirectory(testing)
 add_subdirectory(replay/rerun)
-add_subdirectory(compat)
 add_subdirectory(app)
 
 quadrille_merge_libraries(contract history)

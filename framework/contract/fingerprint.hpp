@@ -17,11 +17,5 @@ namespace quadrille::contract {
 /// SHA-256 of canonical_text, lower-case hexadecimal.
 [[nodiscard]] std::string fingerprint(const google::protobuf::ServiceDescriptor& service);
 
-/// The fingerprint that the same contract had up to 0.4.0. It differs for an orchestrator, whose events contain the
-/// framework's SagaProgress, which has gained a field since. Defined in framework/compat.
-[[nodiscard]] std::string legacy_fingerprint(const google::protobuf::ServiceDescriptor& service);
-
-/// The canonical text of one message and of every type that it contains.
-[[nodiscard]] std::string canonical_text(const google::protobuf::Descriptor& message);
 
 }  // namespace quadrille::contract

@@ -141,14 +141,11 @@ std::multimap<std::string, std::string> implied_open_events(const google::protob
   return open;
 }
 
-void add_implied_open_events(const google::protobuf::FileDescriptor& file, Model& model, bool with_reminders) {
+void add_implied_open_events(const google::protobuf::FileDescriptor& file, Model& model) {
   for (const auto& [name, event] : implied_open_events(file))
     for (auto& participant : model.participants)
-      for (auto& step : participant.steps) {
-        const bool is_reminder = step.timeout && step.kind != v1::PIVOT;
-        if (is_reminder && !with_reminders) continue;
+      for (auto& step : participant.steps)
         if (step.full_name() == name) step.open_events.push_back(event);
-      }
 }
 
 std::set<std::string> round_ending_events(const Model& model, const Step& pivot, const Step& step) {

@@ -13,9 +13,8 @@ namespace quadrille::contract {
 /// It looks at this file alone, so that every program and tool finds the same, and only if that holds the whole flow.
 [[nodiscard]] std::multimap<std::string, std::string> implied_open_events(const google::protobuf::FileDescriptor& file);
 
-/// Adds them to those steps that the model has. A released program may rely on another file to act on a timer's event,
-/// so the older base classes run without implied reminders.
-void add_implied_open_events(const google::protobuf::FileDescriptor& file, Model& model, bool with_reminders = true);
+/// Adds them to those steps that the model has.
+void add_implied_open_events(const google::protobuf::FileDescriptor& file, Model& model);
 
 /// A pivot in a loop leaves an event open for a rival of all rounds, such as a cancellation. Returns the events of that
 /// kind which still decide against `step`, because it belongs to one round. `model` needs the pivot's whole file.

@@ -52,16 +52,6 @@ bool is_set(const google::protobuf::Message& message, const FieldDescriptor& fie
   return field.is_repeated() ? reflection.FieldSize(message, &field) > 0 : reflection.HasField(message, &field);
 }
 
-/// Puts back the values that the unset fields of a reply have erased.
-void restore_erased(const google::protobuf::Message& reply, const google::protobuf::Message& before,
-                    google::protobuf::Message& context) {
-  const auto& event = detail::unwrapped(reply);
-  detail::copy_by_name(before, context, [&](const FieldDescriptor& field, const FieldDescriptor&) {
-    const auto* source = event.GetDescriptor()->FindFieldByName(field.name());
-    return source == nullptr || is_set(event, *source) || is_set(context, field);
-  });
-}
-
 }  // namespace
 
 void SagaInstance::apply(const google::protobuf::Message& event) {
@@ -122,24 +112,6 @@ struct Orchestrator::Conduct {
                         "discard this message, and let the step give a repeated command its first answer",
                     ReasonClass::contract);
   }
-  /// An older base class takes the zeros of a compensation that had something to undo. Where that can change the data,
-  /// the saga records that a step has succeeded after its timeout.
-  [[nodiscard]] std::optional<orchestrator::Transition> note_late_success(const SagaInstance& instance, const orchestrator::Heard& reply) const {
-    if (reply.cause != v1::SagaMove::OK || instance.progress().state() != v1::SagaProgress::COMPENSATING || instance.has_replied(reply.rpc)) return std::nullopt;
-    const auto* undo = saga.find_step(saga.find_step(reply.rpc)->compensated_by);
-    const auto& data = *instance.remembered().GetDescriptor();
-    for (int i = 0; undo != nullptr && i < data.field_count(); ++i)
-      for (const auto& event : undo->ok) {
-        const auto* field = data.file()->pool()->FindFieldByName(event + "." + std::string(data.field(i)->name()));
-        if (field == nullptr || contract::field_option(*field).key()) continue;
-        orchestrator::Transition note;
-        note.move.set_cause(reply.cause);
-        note.move.set_step(reply.rpc);
-        *note.move.mutable_progress() = instance.progress();
-        return note;
-      }
-    return std::nullopt;
-  }
   void check_size(const google::protobuf::Message& context, const v1::SagaMove& move) const {
     const auto bytes = context.ByteSizeLong();
     if (bytes <= saga.context_limit) return;
@@ -167,7 +139,7 @@ const Orchestrator::Conduct& Orchestrator::conduct() const {
 void Orchestrator::copy_reply(const google::protobuf::Message& reply, google::protobuf::Message& context) const {
   detail::copy_with_member(reply, context, [&](const FieldDescriptor& field, const FieldDescriptor&) {
     const auto& source = field.containing_type() == reply.GetDescriptor() ? reply : detail::unwrapped(reply);
-    return !is_set(source, field) && (field.has_presence() || takes_only_set_fields());
+    return !is_set(source, field);
   });
 }
 
@@ -187,22 +159,18 @@ std::unique_ptr<google::protobuf::Message> Orchestrator::handle(int step_index,
   if (progress.saga_id() == step.saga_id()) own.check_consistent(progress, heard);
   auto next =
       progress.saga_id() == step.saga_id() ? orchestrator::advance(own.plan, progress, heard, now) : std::nullopt;
-  const bool is_late = !next;
-  if (is_late && !takes_only_set_fields() && progress.saga_id() == step.saga_id()) next = own.note_late_success(saga, heard);
   if (!next) {
     static_cast<void>(step.already_recorded());
     return says;
   }
-  if (const auto* runner = runtime_of(step).step_runner(); runner != nullptr && heard.cause == v1::SagaMove::PERSON && heard.rpc.empty())
-    next->move.mutable_progress()->set_reason(runner->cancel_reason(trigger, rpc == own.saga.cancel ? contract::default_cancel_reason : ""));
+  if (heard.cause == v1::SagaMove::PERSON && heard.rpc.empty())
+    next->move.mutable_progress()->set_reason(runtime_of(step).step_runner().cancel_reason(trigger, rpc == own.saga.cancel ? contract::default_cancel_reason : ""));
   const std::unique_ptr<google::protobuf::Message> context(saga.remembered().New());
   context->CopyFrom(saga.remembered());
   if (begins) begin_with(trigger, *context);
   // The runtime replies for a compensation that has nothing to undo, with values that no step has set.
   const bool may_be_empty = heard.cause == v1::SagaMove::UNDONE && !saga.has_replied(next->move.step());
-  if (own.saga.find_step(rpc) != nullptr && !is_late && !(may_be_empty && takes_only_set_fields()))
-    fold_of(step_index, trigger, *context);
-  if (may_be_empty || (heard.cause == v1::SagaMove::UNDONE && !takes_only_set_fields() && own.plan.find(next->move.step())->refuses_after_effect)) restore_erased(trigger, saga.remembered(), *context);
+  if (own.saga.find_step(rpc) != nullptr && !may_be_empty) fold_of(step_index, trigger, *context);
   own.check_size(*context, next->move);
   for (const auto& command : next->commands) {
     auto message = command_of(contract().FindMethodByName(command.rpc)->index(), *context);

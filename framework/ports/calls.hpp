@@ -36,31 +36,22 @@ struct CallRecord {
   };
   /// A kind of exception. Stored: never renumber.
   enum class Thrown : std::uint8_t { nothing = 0, unknown = 1, retry = 2, not_yet = 3, park = 4, other = 5 };
-  /// From this many rejections on, Step::outside() asks the provider again.
-  static constexpr std::uint32_t max_rejections = 3;
-  /// The identity of a call that is only inferred from an event.
-  static constexpr const char* derived_identity = "derived";
-  /// Separates a step's first key from the identity of a further call.
-  static constexpr const char* further = ":k";
 
   std::string saga_id{};
-  std::string name{};      ///< unique in its saga; of Step::call(), its key
-  std::string identity{};  ///< a hash of its trigger and its position
+  std::string name{};      ///< unique in its saga
+  std::string identity{};  ///< equals `name`, except in the stored calls that key() describes
   std::string step{};
   std::string aggregate{};  ///< as index_key() gives it
   std::string job{};        ///< the message, timer or command
   std::string cause_id{};
   std::string item{};          ///< Scope::item_text()
-  std::uint64_t version = 0;   ///< of the aggregate; for a later call, hashed with the earlier answers
   std::uint32_t position = 0;  ///< among the calls of its step and job, from 1
-  /// This many calls of the job were in flight in a release that gave them all the step's first key.
-  std::uint32_t shared = 0;
+  std::uint32_t shared = 0;    ///< see key()
   std::string request{};
   std::optional<std::string> answer{};
   CallStatus status{};
-  std::uint32_t rejections = 0;  ///< how often the step threw after this answer
   Stage stage = Stage::pending;
-  bool handed_over = false;    ///< to a compensation that has committed
+  bool handed_over = false;    ///< its withdrawal or its compensation has dealt with it
   std::string command_hash{};  ///< empty unless its job is a command
   std::string command{};       ///< a control.v1.StoredCommand, while it is pending
   TimePoint started_at{};
@@ -68,25 +59,17 @@ struct CallRecord {
   TimePoint first_sent_at{};  ///< begins its resend window; zero if an operator has allowed a new one
   TimePoint step_time{};      ///< Step::now() when it was sent
   std::string answer_type{};  ///< detail::answer_type(); empty if it is not known
-  /// Of Step::call(): an error that its step has caught, whose text is in `answer`. Of Step::outside(): what its step
-  /// has thrown after the answer.
+  /// An error that its step has caught, whose text is in `answer`, or the NotYet that has followed a poll.
   Thrown thrown = Thrown::nothing;
 
-  /// Step::call() has made it.
-  [[nodiscard]] bool is_exact() const { return name == identity; }
-  /// The idempotency key.
+  /// The idempotency key, which is the name. Formats 3 to 8 also have calls with the key SAGA:NAME. The name of each but
+  /// a step's first one ends with its identity, which the keys of the first `shared` positions leave out.
   [[nodiscard]] std::string key() const {
-    if (is_exact()) return name;
-    const auto suffix = position <= shared ? name.rfind(further + identity) : std::string::npos;
-    return saga_id + ":" + name.substr(0, suffix);
+    if (name == identity) return name;
+    return saga_id + ":" + name.substr(0, position <= shared ? name.rfind(":k" + identity) : std::string::npos);
   }
-  /// Its request contains the other call's key. The key of a step's first call is also the beginning of its other keys.
-  [[nodiscard]] bool names(const CallRecord& other) const {
-    const auto wanted = other.key();
-    for (auto at = request.find(wanted); at != std::string::npos; at = request.find(wanted, at + 1))
-      if (!request.substr(at + wanted.size()).starts_with(further)) return true;
-    return false;
-  }
+  /// Its request contains the other call's key.
+  [[nodiscard]] bool names(const CallRecord& other) const { return request.find(other.key()) != std::string::npos; }
   [[nodiscard]] bool is_unknown() const { return status.state == CallStatus::State::unknown; }
   [[nodiscard]] bool has_answer() const { return status.state == CallStatus::State::answered; }
   [[nodiscard]] bool is_void() const { return status.state == CallStatus::State::voided; }
@@ -98,15 +81,15 @@ struct CallRecord {
   [[nodiscard]] bool is_dismissed() const { return is_void() && status.source == CallStatus::Source::operator_; }
   [[nodiscard]] bool has_provider_answer() const { return has_answer() && !is_confirmed(); }
   [[nodiscard]] bool is_pending() const { return stage == Stage::pending; }
-  /// The provider has applied it or may have, and no compensation has got it.
+  /// The provider has applied it or may have, and it is not handed over.
   [[nodiscard]] bool stands() const { return !handed_over && (has_answer() || is_unknown()); }
   /// Its step may get that error again, until an operator allows a resend.
-  [[nodiscard]] bool has_caught_error() const { return is_exact() && is_pending() && thrown != Thrown::nothing; }
-  /// Its step waits for another answer, which only Step::outside() allows.
+  [[nodiscard]] bool has_caught_error() const { return is_pending() && thrown != Thrown::nothing; }
+  /// Its step is a query that has thrown NotYet after this answer.
   [[nodiscard]] bool is_poll() const { return has_provider_answer() && thrown == Thrown::not_yet; }
   /// It stands, and its step is expected to record that.
   [[nodiscard]] bool is_open() const { return is_pending() && stands() && !is_poll(); }
-  /// It stays listed until a resend takes it up, a compensation gets it, or an operator dismisses it.
+  /// It stays listed until a resend takes it up, it is handed over, or an operator dismisses it.
   [[nodiscard]] bool is_abandoned() const { return stage == Stage::abandoned && !handed_over; }
 };
 
@@ -133,7 +116,7 @@ class Calls {
   /// The unknown and the abandoned calls, oldest first. Of those that started before `overdue`, also one without a
   /// result, one that has lost its job, and one whose error is replayed.
   [[nodiscard]] virtual std::vector<CallRecord> unknown(TimePoint overdue, std::size_t limit) = 0;
-  /// The saga of the Step::call() with this key, if that is pending, listed or answered.
+  /// The saga of the call with this key, if that is pending, listed or answered.
   [[nodiscard]] virtual std::string saga_of(const std::string& key) = 0;
   /// The requests and answers of these sagas expire no later than this.
   virtual void shorten(std::span<const std::string> saga_ids, TimePoint expires_at) = 0;

@@ -55,9 +55,6 @@ class HistoryStore {
   [[nodiscard]] virtual std::map<std::uint64_t, Event> all_events(std::uint64_t after) = 0;
   /// The fingerprints of the keys whose aggregates retention has moved to archives. Empty after the last page.
   [[nodiscard]] virtual std::map<std::uint64_t, std::uint64_t> archived_keys(std::uint64_t after) = 0;
-  /// The idempotency keys of the commands for this step and saga whose responses are still stored. Reads all of the
-  /// step's responses.
-  [[nodiscard]] virtual std::vector<std::string> command_keys(const std::string& step, const std::string& saga_id) = 0;
 };
 
 }  // namespace quadrille

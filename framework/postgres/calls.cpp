@@ -12,8 +12,8 @@ namespace quadrille::postgres {
 namespace {
 
 #define CALL_FIELDS                                                                                             \
-  "saga_id, name, identity, step, aggregate, job, cause_id, item, version, position, shared, request, answer, " \
-  "status, rejections, stage, handed_over, command_hash, command, answer_type, thrown"
+  "saga_id, name, identity, step, aggregate, job, cause_id, item, position, shared, request, answer, " \
+  "status, stage, handed_over, command_hash, command, answer_type, thrown"
 #define CALL_COLUMNS                                                              \
   CALL_FIELDS                                                                     \
   ", (extract(epoch FROM started_at) * 1000000)::bigint, "                        \
@@ -27,15 +27,14 @@ namespace {
   "to_timestamp(decided / 1000000.0) FROM (SELECT "                                                                \
   "unnest($1::text[]), unnest($2::text[]), unnest($3::text[]), unnest($4::text[]), "                               \
   "unnest($5::text[]), unnest($6::text[]), unnest($7::text[]), unnest($8::text[]), "                               \
-  "unnest($9::bigint[]), unnest($10::bigint[]), unnest($11::bigint[]), unnest($12::bytea[]), "                     \
-  "unnest($13::bytea[]), unnest($14::bigint[]), unnest($15::bigint[]), unnest($16::bigint[]), "                    \
-  "unnest($17::text[]::boolean[]), unnest($18::text[]), unnest($19::bytea[]), unnest($20::text[]), "               \
-  "unnest($21::bigint[]), unnest($22::bigint[]), unnest($23::bigint[]), unnest($24::bigint[]), "                   \
-  "unnest($25::bigint[])) AS g (" CALL_FIELDS                                                                      \
+  "unnest($9::bigint[]), unnest($10::bigint[]), unnest($11::bytea[]), unnest($12::bytea[]), " \
+  "unnest($13::bigint[]), unnest($14::bigint[]), unnest($15::text[]::boolean[]), unnest($16::text[]), " \
+  "unnest($17::bytea[]), unnest($18::text[]), unnest($19::bigint[]), unnest($20::bigint[]), " \
+  "unnest($21::bigint[]), unnest($22::bigint[]), unnest($23::bigint[])) AS g (" CALL_FIELDS                                                                      \
   ", started, expires, sent, decided) ORDER BY saga_id, position, name ON CONFLICT (saga_id, name) DO UPDATE SET " \
-  "job = excluded.job, cause_id = excluded.cause_id, version = excluded.version, position = excluded.position, "   \
+  "job = excluded.job, cause_id = excluded.cause_id, position = excluded.position, "   \
   "request = excluded.request, answer = excluded.answer, status = excluded.status, "                               \
-  "rejections = excluded.rejections, stage = excluded.stage, handed_over = excluded.handed_over, "                 \
+  "stage = excluded.stage, handed_over = excluded.handed_over, "                 \
   "command_hash = excluded.command_hash, command = excluded.command, started_at = excluded.started_at, "           \
   "first_sent_at = excluded.first_sent_at, step_time = excluded.step_time, answer_type = excluded.answer_type, "   \
   "step = excluded.step, "                                                                                         \
@@ -45,7 +44,7 @@ constexpr Statement start_calls{"start calls", UPSERT_CALLS
                                 "((c.stage = " STAGE_PENDING " AND (c." CALL_IS_VOID
                                 " OR c.handed_over OR "
                                 "coalesce(c.first_sent_at, 'epoch') IN ('epoch', excluded.first_sent_at))) OR "
-                                "c.saga_id || ':' || c.name = ANY ($26::text[]))"};
+                                "c.saga_id || ':' || c.name = ANY ($24::text[]))"};
 constexpr Statement put_calls{"store calls",
                               UPSERT_CALLS "(c.stage = " STAGE_PENDING " OR excluded.stage <> " STAGE_PENDING ")",
                               Statement::Effect::joins};
@@ -84,10 +83,7 @@ constexpr Statement read_unknown_calls{
     "AND (stage = " STAGE_ABANDONED " OR status = " STATUS_UNANSWERED
     " OR "
     "(started_at < to_timestamp($1::bigint / 1000000.0) AND (status = " STATUS_IN_FLIGHT " OR (" CALL_IS_VOID
-    " AND thrown > 0 AND name = "
-    "identity) OR "
-    "((" CALL_HAS_ANSWER " OR (status = " STATUS_NOT_APPLIED
-    " AND rejections > 0)) AND NOT EXISTS (SELECT FROM "
+    " AND thrown > 0) OR (" CALL_HAS_ANSWER " AND NOT EXISTS (SELECT FROM "
     "quadrille.waiting WHERE consumer = (SELECT participant FROM quadrille.identity) AND message_id = job OFFSET 0) "
     "AND NOT EXISTS (SELECT FROM quadrille.deadlines AS d WHERE d.id = CASE WHEN job ~ "
     "'^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN job::uuid END OFFSET 0))))) ORDER BY sequence LIMIT $2::bigint",
@@ -116,20 +112,18 @@ constexpr std::array<CallStatus, 6> stored_statuses{{{CallStatus::State::unknown
                                                      {CallStatus::State::answered, CallStatus::Source::operator_}}};
 
 ParameterList columns_of_calls(std::span<const CallRecord> records) {
-  std::array<BinaryArray, 25> columns;
+  std::array<BinaryArray, 23> columns;
   for (const auto& call : records) {
     auto* column = columns.data();
     for (const auto* text : {&call.saga_id, &call.name, &call.identity, &call.step, &call.aggregate, &call.job,
                              &call.cause_id, &call.item})
       column++->add(*text);
-    column++->add(static_cast<std::int64_t>(call.version));
     column++->add(call.position);
     column++->add(call.shared);
     column++->add_bytes(call.request);
     call.answer ? column++->add_bytes(*call.answer) : column++->add_null_bytes();
     column++->add(
         static_cast<std::int64_t>(std::ranges::find(stored_statuses, call.status) - stored_statuses.begin() + 1));
-    column++->add(call.rejections);
     column++->add(static_cast<std::int64_t>(call.stage));
     column++->add(call.handed_over ? "true" : "false");
     column++->add(call.command_hash);
@@ -140,13 +134,6 @@ ParameterList columns_of_calls(std::span<const CallRecord> records) {
       column++->add(time.time_since_epoch().count());
   }
   return {columns.begin(), columns.end()};
-}
-
-/// Format 3 stored a call as failed if its step threw afterwards. It stands all the same.
-void upgrade(CallRecord& call) {
-  if (!call.is_void() || call.is_dismissed() || call.rejections == 0) return;
-  call.status.state = call.answer ? CallStatus::State::answered : CallStatus::State::unknown;
-  call.rejections = CallRecord::max_rejections;
 }
 
 std::string full_name(const CallRecord& call) { return call.saga_id + ":" + call.name; }
@@ -185,23 +172,20 @@ std::vector<CallRecord> read_calls(const Rows& rows) {
                      .job = rows.text(i, 5),
                      .cause_id = rows.text(i, 6),
                      .item = rows.text(i, 7),
-                     .version = rows.count(i, 8),
-                     .position = static_cast<std::uint32_t>(rows.count(i, 9)),
-                     .shared = static_cast<std::uint32_t>(rows.count(i, 10)),
-                     .request = from_bytea(rows.view(i, 11)),
-                     .answer = rows.is_null(i, 12) ? std::nullopt : std::optional(from_bytea(rows.view(i, 12))),
-                     .status = stored_statuses.at(rows.count(i, 13) - 1),
-                     .rejections = static_cast<std::uint32_t>(rows.count(i, 14)),
-                     .stage = static_cast<CallRecord::Stage>(rows.number(i, 15)),
-                     .handed_over = rows.truth(i, 16),
-                     .command_hash = rows.text(i, 17),
-                     .command = from_bytea(rows.view(i, 18)),
-                     .started_at = rows.time(i, 21),
-                     .first_sent_at = rows.time(i, 22),
-                     .step_time = rows.time(i, 23),
-                     .answer_type = rows.text(i, 19),
-                     .thrown = static_cast<CallRecord::Thrown>(rows.number(i, 20))});
-  for (auto& call : calls) upgrade(call);
+                     .position = static_cast<std::uint32_t>(rows.count(i, 8)),
+                     .shared = static_cast<std::uint32_t>(rows.count(i, 9)),
+                     .request = from_bytea(rows.view(i, 10)),
+                     .answer = rows.is_null(i, 11) ? std::nullopt : std::optional(from_bytea(rows.view(i, 11))),
+                     .status = stored_statuses.at(rows.count(i, 12) - 1),
+                     .stage = static_cast<CallRecord::Stage>(rows.number(i, 13)),
+                     .handed_over = rows.truth(i, 14),
+                     .command_hash = rows.text(i, 15),
+                     .command = from_bytea(rows.view(i, 16)),
+                     .started_at = rows.time(i, 19),
+                     .first_sent_at = rows.time(i, 20),
+                     .step_time = rows.time(i, 21),
+                     .answer_type = rows.text(i, 17),
+                     .thrown = static_cast<CallRecord::Thrown>(rows.number(i, 18))});
   return calls;
 }
 

@@ -132,13 +132,4 @@ std::map<std::uint64_t, std::uint64_t> PostgresHistory::archived_keys(std::uint6
   return page;
 }
 
-std::vector<std::string> PostgresHistory::command_keys(const std::string& step, const std::string& saga_id) {
-  const auto rows =
-      session_.run_once("SELECT key FROM quadrille.idempotency_keys WHERE scope = $1 AND strpos(response, $2) > 0",
-                        std::vector{step, saga_id});
-  std::vector<std::string> keys;
-  for (std::size_t i = 0; i < rows.size(); ++i) keys.push_back(rows.text(i, 0));
-  return keys;
-}
-
 }  // namespace quadrille::postgres

@@ -17,7 +17,6 @@ class PostgresHistory final : public HistoryStore {
   [[nodiscard]] std::map<std::uint64_t, Event> stream_events(const StreamName& stream, std::uint64_t after) override;
   [[nodiscard]] std::map<std::uint64_t, Event> all_events(std::uint64_t after) override;
   [[nodiscard]] std::map<std::uint64_t, std::uint64_t> archived_keys(std::uint64_t after) override;
-  [[nodiscard]] std::vector<std::string> command_keys(const std::string& step, const std::string& saga_id) override;
 
  private:
   Session& session_;

@@ -9,16 +9,14 @@
 namespace quadrille {
 namespace {
 
-/// Null if a test implements the Step.
-runtime::StepRunner* runner_of(Step& step) { return static_cast<runtime::StepRunner*>(runtime_of(step).step_runner()); }
+runtime::StepRunner& runner_of(Step& step) { return static_cast<runtime::StepRunner&>(runtime_of(step).step_runner()); }
 
 /// Whether the running step has a way to say no. Any other step could only ignore a decline.
 bool can_refuse(Step& step) {
-  const auto* runner = runner_of(step);
-  if (runner == nullptr) return true;
-  const auto& declared = runner->context().step;
+  const auto& runner = runner_of(step);
+  const auto& declared = runner.context().step;
   const auto has_choice = [](const contract::OutcomeGroup& group) { return group.exclusive; };
-  return declared.kind != v1::COMPENSATION && !runner->is_withdrawing() &&
+  return declared.kind != v1::COMPENSATION && !runner.is_withdrawing() &&
          (declared.start == contract::Start::command || std::ranges::any_of(declared.outcomes, has_choice));
 }
 
@@ -57,10 +55,7 @@ struct Provider::Impl {
       outcome = std::make_unique<provider::Outcome>(endpoint.send(expected.request, key, expected.secrets), expected);
       if (outcome->suggests_outage()) static_cast<void>(answer_of(*outcome, trouble));  // throws
     };
-    if (auto* runner = runner_of(step))
-      runner->calls().reach_provider(name, exchange);
-    else
-      exchange();
+    runner_of(step).calls().reach_provider(name, exchange);
     return answer_of(*outcome, trouble);
   }
 
@@ -106,14 +101,14 @@ struct Provider::Impl {
 
   [[nodiscard]] bool sends_key() const { return !options.key_header.empty() || !options.key_member.empty(); }
 
-  void require_safe_resend(const runtime::StepRunner* runner, const Request& request) const {
+  void require_safe_resend(const runtime::StepRunner& runner, const Request& request) const {
     if (sends_key() || options.at_most_once || request.method == "PUT" || request.method == "DELETE" ||
-        runner == nullptr || runner->context().step.resend_within)
+        runner.context().step.resend_within)
       return;
     throw Error(Disposition::park,
                 request.name +
                     " was not sent, because a resend without an idempotency key could be applied twice; give step " +
-                    runner->context().step.name +
+                    runner.context().step.name +
                     " the option resend_within: { seconds: 0 }, or set ProviderOptions::at_most_once for mails",
                 ReasonClass::configuration);
   }
@@ -132,10 +127,10 @@ struct Provider::Impl {
                                    const nlohmann::json& members, const ProviderCall& details) {
     const auto request = provider::make_request(name, encoding, path, members, details, options.repeats_names);
     const bool is_read = request.is_read;
-    auto* runner = runner_of(step);
+    auto& runner = runner_of(step);
     if (!is_read) require_safe_resend(runner, request);
-    if (!is_read && runner != nullptr) runner->before_call();
-    if (!is_read && runner != nullptr && options.at_most_once) runner->calls().admit_before_start(name, request.text);
+    if (!is_read) runner.before_call();
+    if (!is_read && options.at_most_once) runner.calls().admit_before_start(name, request.text);
     Trouble trouble;
     detail::OutsideCall call{.request = request.text,
                              .is_read = is_read,
@@ -156,7 +151,7 @@ struct Provider::Impl {
     };
     call.function = [&](const std::string& key) {
       try {
-        expected.is_resend = !is_read && runner != nullptr && runner->calls().is_resend();
+        expected.is_resend = !is_read && runner.calls().is_resend();
         auto answered = accepted(answer(step, expected, is_read ? "" : key, trouble));
         call.response = std::move(trouble.response);
         return answered;

@@ -9,8 +9,6 @@
 namespace quadrille::testing {
 namespace {
 
-/// Tests of released programs get only the first ones.
-constexpr std::size_t released_call_faults = 6;
 constexpr std::array<CallFault, 11> call_faults{
     {{"declined", FakeProvider::Fault::decline},
      {"lost", FakeProvider::Fault::lose_request},
@@ -38,12 +36,10 @@ FakeProvider::Fault CallFaults::fault_of(const std::string& key, const std::stri
   if (const auto known = provider_.keys_.find(key); known != provider_.keys_.end() && known->second.has_failed)
     return FakeProvider::Fault::none;  // it only repeats its error
   if (!lasting_.contains(key)) {
-    const bool is_released = !provider_.limits_ && key.find(':') != std::string::npos;
-    const auto* chosen =
-        choose_(request, std::span(call_faults).first(is_released ? released_call_faults : call_faults.size()));
+    const auto* chosen = choose_(request, call_faults);
     if (chosen == nullptr) return FakeProvider::Fault::none;
     lasting_.emplace(key, *chosen);
-    faults_ += is_released || chosen->fault == FakeProvider::Fault::decline ? 0 : 1;
+    faults_ += chosen->fault == FakeProvider::Fault::decline ? 0 : 1;
     if (chosen->crash) system_.crash_before_next_commit();
     due_failure_ = chosen->fail_step;
     has_failed_step_ |= due_failure_ != nullptr;
@@ -92,7 +88,7 @@ void CallFaults::settle_calls(World::Actor& actor) {
       const auto stuck = actor.store.begin()->pending().list(part.name(), {.stuck = true}, max_calls);
       if (std::ranges::count(stuck, call.key(), &WaitingMessage::awaited) > 0)
         static_cast<void>(acts.settle_call(call.key(), std::nullopt));
-    } else if (call.is_open() && (!call.is_exact() || call.thrown == CallRecord::Thrown::nothing)) {
+    } else if (call.is_open() && call.thrown == CallRecord::Thrown::nothing) {
       // Only the call's function can encode the answer, so the step fetches it.
       if (has_arrived) known->second.is_looked_up = true;
       static_cast<void>(acts.resend_call(call.key()));

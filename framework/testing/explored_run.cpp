@@ -232,7 +232,7 @@ Witness::Outcome ExploredRun::run_step(const Role& role, int index, const google
   const auto& part = role.part;
   working_on_[part.name()] = step.saga_id();
   if (part.orchestrates()) return run_orchestrator(role, index, step, code);
-  if (static_cast<runtime::StepRunner*>(runtime_of(step).step_runner())->context().cause.withdraws) return code(step);
+  if (static_cast<runtime::StepRunner&>(runtime_of(step).step_runner()).context().cause.withdraws) return code(step);
   if (payments_.is_notice(trigger)) return code(step);  // the provider decides whether it brings a failure
   const auto& declared = part.declared().steps.at(static_cast<std::size_t>(index));
   auto failures = declared.emits();

@@ -22,26 +22,13 @@ class StepAnswers::AnsweredStep final : public runtime::EffectStep {
   [[nodiscard]] std::chrono::system_clock::time_point trigger_time() const override {
     return answers_.trigger_time_.value_or(now());
   }
-  [[nodiscard]] const google::protobuf::Message* recorded_outcome() const override { return answers_.outcome_.get(); }
-
-  [[nodiscard]] bool undoes_calls() override { return !answers_.calls_.empty() || EffectStep::undoes_calls(); }
 
   void run_call(detail::OutsideCall& call) const override {
-    const std::string request(call.request.value_or(""));
-    if (call.effect == "idempotency_key")
-      throw std::runtime_error(
-          "the step asked for idempotency_key() to call another system; use step.call(request, function), which a "
-          "test can answer");
-    auto given = take(call.effect == "calls" ? std::optional("calls of " + request) : std::nullopt);
-    if (given && given->response && call.interpret)
-      call.answer = call.interpret(*given->response);
-    else if (given)
-      std::tie(call.answer, call.rows) = std::tie(given->answer, given->rows);
-    else if (call.effect == "calls")
-      EffectStep::run_call(call);
-    else if (!call.is_optional())
-      throw std::runtime_error("the test has no answer for the outside call '" + request +
+    auto given = take(std::nullopt);
+    if (!given)
+      throw std::runtime_error("the test has no answer for the outside call '" + std::string(call.request) +
                                "'; add .outside(ANSWER) to the step's answers");
+    call.answer = given->response && call.interpret ? call.interpret(*given->response) : given->answer;
   }
 
   std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) override {
@@ -76,7 +63,7 @@ class StepAnswers::NotingStep final : public runtime::EffectStep {
  private:
   void perform(Effect& effect, const std::function<void()>& execute) const override {
     answers_.note_effect(effect.function(), {effect.argument().begin(), effect.argument().end()});
-    auto& runner = static_cast<runtime::StepRunner&>(*step_runner());
+    auto& runner = static_cast<runtime::StepRunner&>(step_runner());
     try {
       execute();
     } catch (const SqlError& error) {

@@ -8,7 +8,7 @@ quadrille_library(cli
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::archive quadrille::asyncapi quadrille::checker quadrille::console quadrille::deploy quadrille::dev quadrille::evolution quadrille::graph
        quadrille::inspect quadrille::jetstream quadrille::lookup quadrille::observe quadrille::postgres quadrille::replay quadrille::report quadrille::runtime
-       quadrille::scaffold quadrille::shop_opening quadrille::terminal quadrille::version CLI11::CLI11)
+       quadrille::scaffold quadrille::terminal quadrille::version CLI11::CLI11)
 target_compile_definitions(quadrille_cli PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}")
 
 quadrille_program(quadrille-demo SOURCES demo_main.cpp DEPS quadrille::cli)

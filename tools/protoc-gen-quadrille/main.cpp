@@ -20,8 +20,7 @@ int tell_about_itself(int argc, char** argv) {
   CLI::App app(
       "Generate the C++ base class of each participant's steps.\n\n"
       "protoc runs this plugin for --quadrille_out and passes it the parsed files. For each file that\n"
-      "declares a participant, it writes FILE.steps.hpp, which has one base class per participant, and\n"
-      "FILE.quadrille.hpp for programs that were written against earlier releases.\n\n"
+      "declares a participant, it writes FILE.steps.hpp, which has one base class per participant.\n\n"
       "  protoc --quadrille_out=OUT -I contracts contracts/purchase.proto\n\n"
       "With --quadrille_out=complete:OUT it writes a copy of the file with the messages that or_fails, a saga's\n"
       "timeout and an orchestrator in the short form stand for. Generate the messages of such a file from that copy:\n\n"

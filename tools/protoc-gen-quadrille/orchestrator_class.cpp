@@ -8,12 +8,12 @@
 #include "cpp_text.hpp"
 
 namespace quadrille {
+namespace {
 
+/// The function that rejects a class which derives from `name` and leaves a data hazard in place.
 std::string data_checks(const google::protobuf::ServiceDescriptor& service, const contract::Orchestration& saga,
                         const std::string& name) {
-  std::string text =
-      "\n  bool takes_only_set_fields() const final { return true; }\n  template <class Service>\n  static constexpr "
-      "void RequireStepsOf() {\n";
+  std::string text = "\n  template <class Service>\n  static constexpr void RequireStepsOf() {\n";
   for (const auto& hazard : contract::data_hazards(service, saga)) {
     text += "    static_assert(!requires {\n      typename Service::Context;\n";
     for (const auto& function : hazard.functions)
@@ -24,10 +24,11 @@ std::string data_checks(const google::protobuf::ServiceDescriptor& service, cons
   return text + "  }\n";
 }
 
+}  // namespace
+
 void write_orchestrator(google::protobuf::io::Printer& out, const google::protobuf::ServiceDescriptor& service,
                         const contract::Participant& participant, const contract::Orchestration& saga,
-                        const std::string& name, const std::string& more_bases, const std::string& more_members,
-                        const std::string& attribute) {
+                        const std::string& name) {
   const auto& pool = *service.file()->pool();
   const auto type = [&](const std::string& message) { return cpp_type(*pool.FindMessageTypeByName(message)); };
   const auto context = type(saga.context);
@@ -38,14 +39,14 @@ void write_orchestrator(google::protobuf::io::Printer& out, const google::protob
       "/// The saga that participant \"$participant$\" orchestrates. Implement pure functions that build each command "
       "and\n"
       "/// fold each reply into the context. The framework handles ordering, retries and compensation.\n"
-      "class $attribute$$name$ : public ::quadrille::Orchestrator$routes$$bases$ {\n"
+      "class $name$ : public ::quadrille::Orchestrator$routes$ {\n"
       " public:\n"
       "  using Context = $context$;\n"
       "  using Folded = ::quadrille::SagaOf<Context>;\n\n"
       "  virtual Context begin(const $start$& command) const $begin$\n",
       "routes", short_code ? ", public ::quadrille::Routes" : "", "begin",
       short_code ? "{ return ::quadrille::from<Context>(command); }" : "= 0;", "participant", participant.name, "name",
-      name, "bases", more_bases, "attribute", attribute, "context", context, "start", cpp_type(*start.input_type()));
+      name, "context", context, "start", cpp_type(*start.input_type()));
   for (const auto& step : saga.steps) {
     const bool can_copy = contract::uncopied_field(context_type, *pool.FindMessageTypeByName(step.command)) == nullptr;
     out.Print(
@@ -55,7 +56,7 @@ void write_orchestrator(google::protobuf::io::Printer& out, const google::protob
         short_code ? "{ copy_reply(reply, context); }" : "{ static_cast<void>(reply), static_cast<void>(context); }",
         "build", can_copy ? "{ return ::quadrille::from<" + type(step.command) + ">(context); }" : "= 0;");
   }
-  out.PrintRaw(more_members);
+  out.PrintRaw(data_checks(service, saga, name));
   if (short_code) write_program_members(out, service, participant);
   out.Print(
       "\n  const ::google::protobuf::ServiceDescriptor& contract() const final {\n"

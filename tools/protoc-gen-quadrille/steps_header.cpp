@@ -253,8 +253,7 @@ class ClassWriter {
                                 "State",          "Step",      "StepsBase", "Takes",    "Class"};
 };
 
-/// The older header has to be written all the same, so a conflict is an error only for a program that includes this
-/// one.
+/// A conflict is an error only for a program that includes the header. Others may use the messages alone.
 std::string name_conflict(const google::protobuf::FileDescriptor& file) {
   const auto package = file.package().empty() ? "" : std::string(file.package()) + ".";
   if (file.pool()->FindMessageTypeByName(package + "steps") != nullptr)
@@ -308,9 +307,7 @@ void write_steps_header(google::protobuf::io::Printer& out, const google::protob
       const auto& service = *file.service(i);
       if (participant.service != service.full_name()) continue;
       if (participant.orchestration)
-        write_orchestrator(out, service, participant, *participant.orchestration, plain_class_name(service),
-                           ", public ::quadrille::detail::CurrentOrchestrator",
-                           data_checks(service, *participant.orchestration, plain_class_name(service)));
+        write_orchestrator(out, service, participant, *participant.orchestration, plain_class_name(service));
       else
         ClassWriter(out, service, source, model, participant).write(unsound);
       // The class of an unsound design does not compile, which must not stop a program that does not use it.

@@ -16,21 +16,17 @@
 
 namespace quadrille {
 
-/// How a provider's requests differ from ordinary commands. A place is a dotted path in the JSON body or form, such as
-/// "data.object.id" or "items.0.id", or "header:Name".
+/// What a provider has sent.
 struct Webhook {
   struct Request {
     const std::map<std::string, std::string>& headers;  ///< names in lower case
     const std::string& body;                            ///< before parsing
   };
-  std::string id{};    ///< place of the value that identifies a repeated delivery; required
-  std::string data{};  ///< path of the object with the command's fields; default: the whole body
-  /// Checks the signature before anything else; false is answered with 401. Required.
-  std::function<bool(const Request&)> verify{};
 };
 
-/// Which of a provider's webhooks a step gets, and how they are read. Places are as in Webhook. A `*` in place of an
-/// index makes each element of that array a notice.
+/// Which of a provider's webhooks a step gets, and how they are read. A place is a dotted path in the JSON body or form,
+/// such as "data.object.id" or "items.0.id", or "header:Name". A `*` in place of an index makes each element of that
+/// array a notice.
 struct NoticeOptions {
   std::string id{};    ///< place of the value that identifies a repeated delivery; without it, each delivery is new
   std::string data{};  ///< path of the object with the command's fields; default: the whole body
@@ -42,13 +38,6 @@ struct NoticeOptions {
   /// For a notice that brings no money, such as that of a failure: if its saga cannot take it, it is not parked.
   bool may_be_dropped = false;
 };
-
-/// @cond
-namespace detail {
-/// A base of the orchestrators in `*.steps.hpp`, which tells them from the older classes.
-struct CurrentOrchestrator {};
-}  // namespace detail
-/// @endcond
 
 /// What a participant offers over HTTP. Filled before the service starts; served by run() on the address of the setting
 /// `http`. Bodies are protobuf's JSON; errors are RFC 9457 problem bodies.
@@ -80,15 +69,6 @@ class Edge {
   template <class Command>
   void notice(std::string path, std::string step, NoticeOptions options) {
     notices_.push_back({std::move(path), std::move(step), &Command::default_instance(), std::move(options)});
-  }
-
-  /// Unlike notice(), this runs the step during the request, and refuses a webhook that is early or late.
-  /// It needs no Idempotency-Key and ignores unknown fields. A request that changes nothing is answered with 200, so
-  /// that the provider does not repeat it.
-  template <class Command>
-  void webhook(std::string path, std::string step, Webhook options) {
-    command<Command>(std::move(path), std::move(step));
-    commands_.back().webhook = std::move(options);
   }
 
   /// GET `path`/{key} answers with what `show` makes of the aggregate's state; 404 when it has no events.
@@ -146,8 +126,8 @@ class Edge {
   }
 
   /// A client that waits for a saga gets only these fields of its end event `Event`. A name may be a path, such as
-  /// "address.country". Personal fields are never sent. Without this call, `steps::Name` sends all other fields, and an
-  /// older base class sends none. The service does not start if `Event` ends no saga or lacks one of the fields.
+  /// "address.country". Personal fields are never sent. Without this call, the client gets only the
+  /// field `reason`. The service does not start if `Event` ends no saga or lacks one of the fields.
   template <class Event>
   void end_event(std::vector<std::string> fields) {
     end_events_[Event::descriptor()] = std::move(fields);
@@ -158,7 +138,6 @@ class Edge {
     std::string step;
     std::function<std::unique_ptr<google::protobuf::Message>()> make;
     std::function<std::optional<std::string>(const google::protobuf::Message&)> complaint;
-    std::optional<Webhook> webhook{};
   };
   struct ViewRoute {
     std::string path;

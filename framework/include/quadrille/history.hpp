@@ -8,13 +8,6 @@
 
 namespace quadrille {
 
-/// @cond
-namespace detail {
-/// The running compensation has been given default values in place of an event that was never recorded.
-inline thread_local bool has_read_missing_event = false;
-}  // namespace detail
-/// @endcond
-
 /// The default state of an aggregate: how often it has recorded each of its participant's events, and the last one of
 /// each type. Its size does not grow with the stream.
 template <class... Events>
@@ -28,7 +21,6 @@ class EventHistory {
   /// The last event of this type, or one with default values if there is none.
   template <class Event>
   [[nodiscard]] const Event& last() const {
-    detail::has_read_missing_event |= !has<Event>();
     return entry<Event>().event;
   }
   template <class Event>

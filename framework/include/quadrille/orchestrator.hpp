@@ -64,8 +64,6 @@ class Orchestrator : public Participant {
   [[nodiscard]] virtual std::unique_ptr<google::protobuf::Message> command_of(
       int rpc, const google::protobuf::Message& context) const = 0;
   virtual void fold_of(int rpc, const google::protobuf::Message& reply, google::protobuf::Message& context) const = 0;
-  /// False in the older base classes, in which a zero is a value unless the runtime may have replied for the step.
-  [[nodiscard]] virtual bool takes_only_set_fields() const { return false; }
   /// Copies the fields of a reply that have a value to those of the same name in the context.
   void copy_reply(const google::protobuf::Message& reply, google::protobuf::Message& context) const;
 

@@ -34,12 +34,6 @@ class Aggregate {
   virtual void restore(const std::string&) {}
   /// Lists the state's fields for the debugger. Returns false if its type cannot.
   virtual bool describe(Fields&) const { return false; }
-
-  /// @cond
-  /// Set by the classes in `*.steps.hpp`, whose steps all obey the rules. Every wrapper of a participant passes its
-  /// aggregates on, so the runtime reads this here.
-  bool steps_obey_rules = false;
-  /// @endcond
 };
 
 /// `state.apply(event)` exists: a state must take in every event its participant may record.

@@ -4,7 +4,6 @@
 #include "quadrille/edge.hpp"         // IWYU pragma: export
 #include "quadrille/error.hpp"        // IWYU pragma: export
 #include "quadrille/fields.hpp"       // IWYU pragma: export
-#include "quadrille/outside.hpp"      // IWYU pragma: export
 #include "quadrille/participant.hpp"  // IWYU pragma: export
 #include "quadrille/run.hpp"          // IWYU pragma: export
 #include "quadrille/runtime.hpp"      // IWYU pragma: export

@@ -2,7 +2,7 @@
 
 #include "quadrille/copy_by_name.hpp"
 #include "quadrille/detail/step_runtime.hpp"
-#include "quadrille/older_step.hpp"
+#include "quadrille/error.hpp"
 #include "quadrille/sql.hpp"
 #include "quadrille/step_log.hpp"
 
@@ -34,11 +34,13 @@ struct AlreadyRecorded {
 ///       if (step.take("balance/" + order.account(), order.cents())) return quadrille::from<PaymentCharged>(order);
 ///       return step.refuse<PaymentDeclined>("payment declined");
 ///     }
-class Step : public detail::compat::OlderStep {
+class Step : protected detail::StepRuntime {
  public:
+  ~Step() override = default;
+
   /// @name This run
   /// @{
-  [[nodiscard]] const std::string& saga_id() const override = 0;
+  [[nodiscard]] virtual const std::string& saga_id() const = 0;
   /// The key of the aggregate.
   [[nodiscard]] virtual const std::string& key() const = 0;
   /// One time for the whole step, from the database's clock. Use it instead of your own clock, so that a replay decides
@@ -70,7 +72,7 @@ class Step : public detail::compat::OlderStep {
   /// Ends a command without an event, and undoes everything that it has done in the database. The client gets 422 with
   /// the reason. A step that an event or a timer starts has no client, so it returns refuse() instead.
   [[noreturn]] AlreadyRecorded refuse_command(const std::string& reason) const {
-    if (const auto* runner = step_runner(); runner != nullptr && !runner->runs_command())
+    if (!step_runner().runs_command())
       throw Error(Disposition::park, "only a command can call refuse_command; return a failure event for: " + reason,
                   ReasonClass::contract);
     throw Error(Disposition::park, reason);
@@ -94,21 +96,19 @@ class Step : public detail::compat::OlderStep {
   template <class Function>
   auto call(std::string_view provider, std::string_view request, const Function& function)
       -> decltype(function(std::string())) {
-    if (auto* runner = step_runner()) runner->before_call();
+    step_runner().before_call();
     return answer_of({.request = request, .provider = provider}, function);
   }
   /// A call that is never sent twice, such as a mail. Returns false instead of throwing if its result is unknown.
   template <class Function>
   bool call_once(std::string_view request, const Function& function) {
-    if (auto* runner = step_runner()) runner->before_call();
+    step_runner().before_call();
     const auto effect_of = [](std::string_view) { return detail::CallEffect::nothing_to_reverse; };
     return answer_of({.request = request, .terms = {.answer_if_lost = "0", .effect_of = effect_of}},
                      [&](const std::string& key) { return function(key), true; });
   }
   /// The calls that this run has made so far need no reversal, so a refusal does not list them for an operator.
-  void needs_no_reversal() {
-    if (auto* runner = step_runner()) runner->note_no_reversal();
-  }
+  void needs_no_reversal() { step_runner().note_no_reversal(); }
   /// Asks another system for something that changes nothing there, such as a status. Every attempt of the step asks
   /// again. The answer is recorded for replay, so fetch a secret inside the function that needs it.
   template <class Function>

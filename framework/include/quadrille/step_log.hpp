@@ -15,7 +15,7 @@ namespace quadrille {
 class StepLog {
  public:
   /// @cond
-  explicit StepLog(detail::Runner* runner) : runner_(runner) {}
+  explicit StepLog(detail::Runner& runner) : runner_(&runner) {}
   /// @endcond
 
   template <class... Values>
@@ -38,7 +38,6 @@ class StepLog {
  private:
   template <class... Values>
   void write(detail::LogLevel level, const Values&... values) const {
-    if (runner_ == nullptr) return;
     std::ostringstream text;
     text.imbue(std::locale::classic());
     text << std::boolalpha;

@@ -424,7 +424,6 @@ class AsRecorded {
       line.clear_error_is_temporary();
     else
       line.set_error_is_temporary(did.later);
-    if (did.watch.used_outcome && did.watch.recorded) *line.mutable_outcome() = to_said(*did.watch.recorded);
     for (const auto& event : did.said) *line.add_said() = to_said(part_, event);
     line.mutable_wanted()->Assign(did.watch.wanted.begin(), did.watch.wanted.end());
     if (did.error.empty())

@@ -58,10 +58,6 @@ Watch watch_for(const runtime::Part& part, const Plan& plan, const PlannedRun& p
   for (const auto* attempt : attempts)
     for (const auto& effect : attempt->effect())
       if (effect.has_response() && effect.exception() == control::v1::Effect::NONE) watch.responses.push_back(&effect);
-  watch.had_event_to_undo = std::ranges::any_of(plan.items, [&](const Item& item) {
-    return item.run && item.run->step->declared->compensated_by == planned.step->declared->name &&
-           !item.recorded.empty();
-  });
   watch.said_no = std::ranges::any_of(recorded, [&](const Event& event) { return is_failure(part, event); });
   watch.recorded = recorded_outcome(part, *planned.step, recorded);
   return watch;

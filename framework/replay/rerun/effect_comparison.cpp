@@ -60,11 +60,6 @@ std::vector<control::v1::Effect> EffectComparison::unmatched() const {
   return effects;
 }
 
-void EffectComparison::note_derived_answer() {
-  std::erase_if(unused_, [](const Effect* effect) { return effect->function() == "idempotency_key"; });
-  unchecked_.insert("the use of an outside call's answer, which was derived from the recorded outcome");
-}
-
 bool EffectComparison::takes_less_than_granted(const Effect& call) const {
   const bool is_only_change = added_.size() == 1 && !unused_.empty() && !record_->truncated();
   if (!is_only_change || call.function() != "add" || call.argument_size() < 2) return false;

@@ -25,8 +25,6 @@ class EffectComparison {
   /// The effects that the record lacks, and then the recorded ones that the step has not repeated.
   [[nodiscard]] std::vector<Effect> unmatched() const;
   void note_unchecked(std::string what) { unchecked_.insert(std::move(what)); }
-  /// The step derived an answer from its recorded outcome, so it does not ask for the key as the original run did.
-  void note_derived_answer();
 
   /// The answer to a hold or take that the record lacks: it is refused only if the original step met a refusal.
   [[nodiscard]] bool assume_refusal(const Effect& call, bool has_failed);

@@ -25,12 +25,6 @@ constexpr const char* missing_reference = "23503";  ///< the SQLSTATE foreign_ke
 
 }  // namespace
 
-const google::protobuf::Message* ReplayedStep::recorded_outcome() const {
-  watch_.used_outcome = true;
-  if (watch_.recorded && watch_.record != nullptr) watch_.effects.note_derived_answer();
-  return watch_.recorded.get();
-}
-
 std::chrono::system_clock::time_point ReplayedStep::trigger_time() const {
   watch_.trigger_time = runner().context().cause.recorded_at;
   return watch_.trigger_time ? *watch_.trigger_time : now();
@@ -74,7 +68,7 @@ bool ReplayedStep::has_result(const Effect* recorded) const {
 
 const ReplayedStep::Effect* ReplayedStep::answer_call(const Effect& call, const Effect* recorded,
                                                       const Execute& execute) const {
-  if (recorded == nullptr && call.function() == "outside") {
+  if (recorded == nullptr) {
     for (const auto* other : watch_.other_calls)
       if (std::ranges::equal(other->argument(), call.argument()) && has_result(other)) return other;
     // An error is no answer: the change may be its repair.
@@ -84,7 +78,7 @@ const ReplayedStep::Effect* ReplayedStep::answer_call(const Effect& call, const 
     else
       recorded = nullptr;
   }
-  if (has_result(recorded) && call.function() != "idempotency_key") return recorded;
+  if (has_result(recorded)) return recorded;
   execute();
   return nullptr;
 }
@@ -162,7 +156,7 @@ void ReplayedStep::perform(Effect& effect, const Execute& execute) const {
   const auto& function = effect.function();
   const auto* recorded = watch_.effects.match(effect);
   auto& performed = watch_.performed.emplace_back(effect);
-  const bool is_call = function == "outside" || function == "calls" || function == "idempotency_key";
+  const bool is_call = function == "outside";
   // The run of a repeated notice has changed nothing, whatever its record lists.
   const bool is_discarded = runner().only_compares() && has_result(recorded);
   const auto* answer = is_call             ? answer_call(effect, recorded, execute)
@@ -177,8 +171,6 @@ void ReplayedStep::perform(Effect& effect, const Execute& execute) const {
   }
   performed = effect;
   runner().note_effect(effect);
-  // Without an answer, the step derives it from its recorded outcome.
-  performed.set_redacted_result(is_call && answer == nullptr && !std::exchange(watch_.has_made_up_answer, false));
   if (effect.exception() != Effect::NONE) throw_recorded(effect);
 }
 

@@ -15,10 +15,6 @@ class ReplayedStep final : public runtime::EffectStep {
   [[nodiscard]] std::chrono::system_clock::time_point now() const override {
     return EffectStep::now() + watch_.time_offset;
   }
-  [[nodiscard]] bool undoes_calls() override {
-    return !(watch_.has_diverged && watch_.had_event_to_undo) && watch_.effects.has_effects();
-  }
-  [[nodiscard]] const google::protobuf::Message* recorded_outcome() const override;
   [[nodiscard]] std::chrono::system_clock::time_point trigger_time() const override;
   void run_call(detail::OutsideCall& call) const override {
     call_ = &call;
@@ -35,7 +31,7 @@ class ReplayedStep final : public runtime::EffectStep {
   void run_changed_query(const Effect& query, const Effect* recorded, const Execute& execute) const;
   /// Replaces the recorded result if the program's judge or options now give its response another meaning.
   void judge_again(Effect& effect) const;
-  [[nodiscard]] runtime::StepRunner& runner() const { return static_cast<runtime::StepRunner&>(*step_runner()); }
+  [[nodiscard]] runtime::StepRunner& runner() const { return static_cast<runtime::StepRunner&>(step_runner()); }
   [[nodiscard]] bool has_result(const Effect* recorded) const;
 
   Watch& watch_;

@@ -19,17 +19,14 @@ class WatchedStep final : public runtime::EffectStep {
 
   void note_exchange(std::function<void()> /*undone*/) override {
     // The add() of a repeated notice is answered from its record, and does not get here.
-    if (undo_) inner_.note_exchange(std::exchange(undo_, {}));
+    if (undo_) runtime_of(inner_).note_exchange(std::exchange(undo_, {}));
   }
 
   /// A rerun must not charge a card again.
   void run_call(detail::OutsideCall& call) const override {
-    if (call.effect == "calls") watch_.stop("the outside calls of step " + std::string(call.request.value_or("")));
-    if (call.is_optional()) return;
-    if (!watch_.makes_up_answers || call.effect != "outside") watch_.stop("the answer to an outside call");
+    if (!watch_.makes_up_answers) watch_.stop("the answer to an outside call");
     // These decode as an empty JSON object for a Provider, as an empty message, and as zero or false.
     call.answer = call.answer_type == "string" ? "{}" : call.answer_type.starts_with('.') ? "" : "0";
-    watch_.has_made_up_answer = true;
     watch_.assume("the answer to a new call", "the test gives it an empty one, which you can replace in .outside()");
   }
 

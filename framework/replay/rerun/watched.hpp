@@ -25,7 +25,6 @@ struct Watch {
   std::shared_ptr<const google::protobuf::Message> recorded{};  ///< that outcome
   bool said_no = false;            ///< and that was a failure: what it wanted to hold was not free
   std::vector<std::string> asked;  ///< for which the record has no answer
-  bool used_outcome = false;       ///< the step asked for `recorded`
   bool unanswerable = false;       ///< one of them ended the step
   std::vector<casefile::v1::Wanted> wanted;
   std::map<std::string, std::chrono::milliseconds> chosen;  ///< deadlines, by timer step
@@ -38,11 +37,9 @@ struct Watch {
   std::vector<const control::v1::Effect*> other_calls;  ///< answered in other runs of this step
   std::vector<control::v1::Effect> performed;           ///< with their results
   std::string assumed;                                  ///< the last answer that is only a guess
-  bool had_event_to_undo = false;  ///< so the recorded effects are not those of an early compensation
   TimePoint::duration time_offset{};  ///< of Step::now() from the clock of a variation
   bool stopped_at_new_query = false;
   bool makes_up_answers = false;    ///< a new call gets an empty answer, because a test is to expect that call
-  bool has_made_up_answer = false;  ///< for the call that is being performed
   std::vector<const control::v1::Effect*> responses;  ///< the calls of earlier attempts that have one
   std::vector<std::string> judged_differently;        ///< a line for each such response
   std::optional<TimePoint> trigger_time;              ///< if the step has read it

@@ -54,20 +54,12 @@ bool finishes_what_is_undone(const Part& part, const contract::Step& step, const
   return waiting != nullptr && waiting->compensated_by == compensation.name;
 }
 
-/// A poll may never end, and an observer decides nothing. Polls through Step::outside() cannot be told from other calls
-/// of a query, unless that has a timeout.
-bool may_be_overtaken_by_rivals(const CallRecord& call, const contract::Step& caller) {
-  if (caller.kind == v1::OBSERVER) return true;
-  if (call.is_exact()) return false;
-  return call.is_poll() || (caller.kind == v1::QUERY && !caller.timeout);
-}
-
 /// Whether a step of the call's saga waits for the call without a time limit. `step` is null if only a newer version of
 /// the participant has it.
 bool must_await(const Part& part, const CallRecord& call, const contract::Step& caller, const contract::Step* step) {
-  const bool must_run_to_its_outcome = part.base_class().finishes_callers && call.is_exact() && !call.is_poll();
+  const bool must_run_to_its_outcome = !call.is_poll();
   if (must_run_to_its_outcome && step != nullptr && may_stop(part, *step, caller)) return true;
-  if (may_be_overtaken_by_rivals(call, caller)) return false;
+  if (caller.kind == v1::OBSERVER) return false;  // it decides nothing
   if (step == nullptr) return decides_saga(part, call);
   if (decides_saga(part, call) && (call.is_unknown() || may_oppose(part, *step, caller))) return true;
   if (finishes_what_is_undone(part, *step, caller)) return true;
@@ -79,15 +71,14 @@ bool must_await(const Part& part, const CallRecord& call, const contract::Step& 
 bool must_await(const Part& part, const CallRecord& call, const std::set<std::string>& steps) {
   const auto* caller = part.declared().find_step(call.step);
   if (caller == nullptr) return decides_saga(part, call);
-  if (steps.contains(caller->compensated_by)) return part.base_class().finishes_callers;
+  if (steps.contains(caller->compensated_by)) return true;
   return std::ranges::any_of(
       steps, [&](const std::string& name) { return must_await(part, call, *caller, part.declared().find_step(name)); });
 }
 
 /// For a while, an open call holds up all other work on its aggregate, as its running step would.
-bool holds_up_aggregate(const Part& part, const CallRecord& call, TimePoint now) {
-  if (!call.is_open() || now >= call.started_at + open_call_patience) return false;
-  return call.is_exact() || kind_of_caller(part, call) != v1::QUERY;
+bool holds_up_aggregate(const CallRecord& call, TimePoint now) {
+  return call.is_open() && now < call.started_at + open_call_patience;
 }
 
 }  // namespace
@@ -106,11 +97,7 @@ AwaitsCall::AwaitsCall(const CallRecord& call, TimePoint now)
   delay = std::clamp<milliseconds>(age / 4, milliseconds(200), std::chrono::seconds(30));
 }
 
-bool may_hold_up(const Part& part, const CallRecord& call) {
-  if (is_withdrawal(call.step)) return false;
-  if (call.is_open()) return true;
-  return part.base_class().finishes_callers && call.is_pending() && call.stands();
-}
+bool may_hold_up(const CallRecord& call) { return !is_withdrawal(call.step) && call.is_pending() && call.stands(); }
 
 const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> calls, const std::string& job,
                                   const std::string& saga_id, const std::set<std::string>& aggregates,
@@ -118,7 +105,7 @@ const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> 
   // Two jobs with open calls must not wait for each other, so the job's own calls count against those of others.
   std::vector<const CallRecord*> own_calls;
   for (const auto& call : calls)
-    if (call.job == job && call.is_open() && may_hold_up(part, call)) own_calls.push_back(&call);
+    if (call.job == job && call.is_open() && may_hold_up(call)) own_calls.push_back(&call);
   // Others wait for a call that decides the saga, so its job waits for no one.
   if (std::ranges::any_of(own_calls, [&](const auto* own) { return decides_saga(part, *own); })) return nullptr;
 
@@ -130,9 +117,9 @@ const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> 
   };
   const CallRecord* found = nullptr;
   for (const auto& call : calls) {
-    if (call.job == job || !may_hold_up(part, call)) continue;
+    if (call.job == job || !may_hold_up(call)) continue;
     if (std::ranges::none_of(aggregates, [&](const auto& key) { return index_key(key) == call.aggregate; })) continue;
-    const bool reserves_aggregate = own_calls.empty() && holds_up_aggregate(part, call, now);
+    const bool reserves_aggregate = own_calls.empty() && holds_up_aggregate(call, now);
     if (is_rival(call) || reserves_aggregate) found = &call;  // the newest one is reported
   }
   return found;

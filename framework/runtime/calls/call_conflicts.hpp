@@ -23,7 +23,7 @@ class AwaitsCall final : public Error {
 };
 
 /// An open call may hold up other jobs. A poll holds up only a compensation that waits for its step's outcome.
-[[nodiscard]] bool may_hold_up(const Part& part, const CallRecord& call);
+[[nodiscard]] bool may_hold_up(const CallRecord& call);
 
 /// The open call of another job, if any, that a job on these aggregates must not overtake.
 [[nodiscard]] const CallRecord* call_in_the_way(const Part& part, std::span<const CallRecord> calls,

@@ -18,7 +18,7 @@ std::optional<std::size_t> first_call(std::span<const KnownCall> journal, bool i
 
 /// An earlier run has caught this call's error and gone on to another call, so this run has to take the same path.
 bool replays_error(std::span<const KnownCall> journal, const CallRecord& call) {
-  const bool was_caught = call.is_exact() && call.thrown != CallRecord::Thrown::nothing;
+  const bool was_caught = call.thrown != CallRecord::Thrown::nothing;
   return was_caught && later_call(journal, call, not_reached);
 }
 
@@ -65,7 +65,7 @@ std::optional<std::size_t> later_call(std::span<const KnownCall> journal, const 
 }
 
 bool may_resend(const CallRecord& call, ResendWindow within, TimePoint now) {
-  const auto window = within.value_or(std::chrono::hours(call.is_exact() ? 5 : 23));
+  const auto window = within.value_or(std::chrono::hours(5));
   return !call.stands() || call.first_sent_at == TimePoint{} || window.count() < 0 ||
          std::max(now, call.first_sent_at) < call.first_sent_at + window;
 }

@@ -5,22 +5,17 @@
 namespace quadrille::runtime {
 namespace {
 
-/// A query that polls leaves nothing to undo. Polls through Step::outside() cannot be told from its other calls.
+/// A query that polls leaves nothing to undo.
 bool is_poll_of_query(const Part& part, const CallRecord& call) {
-  const bool may_be_poll = call.is_poll() || !call.is_exact();
-  return may_be_poll && kind_of_caller(part, call) == v1::QUERY;
+  return call.is_poll() && kind_of_caller(part, call) == v1::QUERY;
 }
 
 /// The answer of a call outlives its reversal. If the call that is `left` may have reversed it, only an operator's
 /// answer can be trusted.
 void check_is_not_reversed(const CallRecord& call, const CallRecord& left) {
   if (!call.stands() || call.is_confirmed()) return;
-  if (left.is_exact()) {
-    if (call.position < left.position)
-      throw NeedsSettlement(call, "may have been reversed by " + left.key() + ", which the step no longer makes");
-  } else if (left.names(call) || left.thrown == CallRecord::Thrown::park) {
-    throw NeedsSettlement(call, "needs the answer of a decline if " + left.key() + " has reversed it");
-  }
+  if (call.position < left.position)
+    throw NeedsSettlement(call, "may have been reversed by " + left.key() + ", which the step no longer makes");
 }
 
 /// The provider has refused a resend, and the result of an earlier sending is unknown.
@@ -28,7 +23,7 @@ bool is_refused_after_unknown(const CallRecord& call) {
   return call.is_open() && call.is_unknown() && call.answer == refusal_mark;
 }
 
-bool has_answer_for_retry(const CallRecord& call) { return call.is_exact() && call.is_open() && call.has_answer(); }
+bool has_answer_for_retry(const CallRecord& call) { return call.is_open() && call.has_answer(); }
 
 /// The calls of a withdrawal get the name of its timer, so that its retries keep their keys.
 void move_to_timer(const OwedWithdrawal& withdrawal, std::vector<CallRecord>& records) {
@@ -71,7 +66,6 @@ CallStatus status_after(CallStatus status, CallEvent event) {
 
 void apply(CallRecord& call, CallEvent event, std::optional<std::string> answer) {
   call.status = status_after(call.status, event);
-  if ((call.is_void() && !call.is_dismissed()) || event == CallEvent::confirmed) call.rejections = 0;
   if (event != CallEvent::answered && event != CallEvent::confirmed) return;
   call.answer = std::move(answer);
   call.thrown = CallRecord::Thrown::nothing;
@@ -106,8 +100,7 @@ void CallJournal::check_none_is_left(const Part& part) const {
     const auto& left = calls.records[i];
     if (reached.contains(i) || left_out.contains(i)) continue;
     if (!left.stands() || is_poll_of_query(part, left)) continue;
-    const bool awaits_its_step = left.is_open() && !undecided.contains(i);
-    if ((left.is_exact() || awaits_its_step) && !left.is_confirmed())
+    if (!left.is_confirmed())
       throw NeedsSettlement(left, "may have been applied, but the step no longer makes it");
     for (const auto index : reached) check_is_not_reversed(calls.records[index], left);
   }
@@ -136,7 +129,7 @@ void CallJournal::advise(Failure& failure) const {
 }
 
 bool is_refused(const CallRecord& call, std::span<const CallRecord> of_job) {
-  if (!call.is_exact() || !call.is_pending()) return false;
+  if (!call.is_pending()) return false;
   if (!call.is_void() || call.is_dismissed()) return false;
   if (call.first_sent_at == TimePoint{}) return false;  // an operator has asked for a resend under its key
   if (call.thrown == CallRecord::Thrown::nothing) return call.answer == refusal_mark;
@@ -172,8 +165,6 @@ void CallJournal::end_command() {
 }
 
 CallsByName CallJournal::conclude(TimePoint now) {
-  auto all = std::exchange(handed_over, {});
-  for (auto& [name, call] : all) call.expires_at = now + call_retention;
   for (const auto index : lost) apply(calls.records[index], CallEvent::not_answered);
   for (std::size_t i = 0; i < calls.records.size(); ++i) {
     auto& call = calls.records[i];
@@ -182,6 +173,7 @@ CallsByName CallJournal::conclude(TimePoint now) {
   }
   close_for_good(calls.records, now);
   for (const auto& withdrawal : std::exchange(withdrawals, {})) move_to_timer(withdrawal, calls.records);
+  CallsByName all;
   for (auto& call : std::exchange(calls.records, {})) all[{call.saga_id, call.name}] = call;
   reached = unsaved = undecided = lost = left_out = {};
   return all;

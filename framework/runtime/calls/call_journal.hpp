@@ -30,8 +30,6 @@ struct JobCalls {
   std::vector<CallRecord> records{};
   /// False for messages and timers. An instance that was frozen then cannot reopen what another one has committed.
   bool may_repeat = true;
-  bool interrupted_without_journal = false;  ///< in a release that kept no call records
-  bool edited = false;                       ///< an operator has changed the message
   /// Not zero while a message that is still in the broker may have cancelled the saga: the wait before a first call.
   std::chrono::milliseconds catch_up_wait{};
   std::string command_hash{};
@@ -60,7 +58,6 @@ struct CallJournal {
   std::set<std::size_t> left_out;
   std::vector<OwedWithdrawal> withdrawals;
   bool has_refused = false;  ///< a step has returned a failure event
-  CallsByName handed_over;
   std::string reused{};  ///< the keys of stored answers that the steps got, and that no retry asks for again
   std::optional<Outages::Wait> outage{};  ///< set if the step has failed because a provider is away
   bool waits_to_catch_up = false;         ///< see JobCalls::catch_up_wait
@@ -80,7 +77,7 @@ struct CallJournal {
   [[nodiscard]] CallsByName conclude(TimePoint now);
 };
 
-/// Requests and answers are kept this long after their saga has ended or their step was compensated.
+/// Requests and answers are kept this long after their saga has ended.
 inline constexpr std::chrono::days call_retention{7};
 /// A participant may never learn that a saga has ended.
 inline constexpr std::chrono::days call_retention_without_end{400};
@@ -111,7 +108,7 @@ void close_attempt(std::span<CallRecord> records, TimePoint now);
 /// The same for a job that will not run again. Its polls are abandoned, and its other pending calls concluded.
 void close_for_good(std::span<CallRecord> records, TimePoint now);
 
-/// The timer step that runs a command again while it has an open call. Earlier releases do not know the name.
+/// The timer step that runs a command again while it has an open call.
 [[nodiscard]] inline std::string resume_timer_of(const std::string& step) { return step + ":resume"; }
 
 /// The answered calls of stuck messages. The provider has applied them, and nothing records that without an operator.

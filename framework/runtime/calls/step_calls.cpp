@@ -35,18 +35,19 @@ bool has_ended_an_attempt(const CallRecord& call) {
 /// A cancelled saga must not keep what such a step has done.
 bool may_be_undone(const contract::Step& step) { return step.kind == v1::COMPENSATABLE || step.kind == v1::PIVOT; }
 
-}  // namespace
-
-std::string first_call_name(const contract::Step& step, const Scope& scope) {
+/// Part of every idempotency key, so it must not change.
+std::string name_of_run(const contract::Step& step, const Scope& scope) {
   return step.name + (step.kind == v1::COMPENSATION ? ":undo" : ":do") + scope.key_suffix();
 }
+
+}  // namespace
 
 std::string command_suffix(const std::string& idempotency_key) { return ":c" + sha256(idempotency_key).substr(0, 12); }
 
 StepCalls::StepCalls(const Run& run) : run_(run) {
   if (run_.cause.earlier_success) step_time_ = run_.cause.earlier_success->step_time;
   for (const auto& call : records_)
-    if (call.is_exact() && call.stands() && call.job == job()) step_time_ = call.step_time;
+    if (call.stands() && call.job == job()) step_time_ = call.step_time;
 }
 
 void StepCalls::prepare(std::string answer_type) {
@@ -102,7 +103,7 @@ void StepCalls::wait_for_catch_up() {
 
 void StepCalls::keep_error(std::size_t index) try { throw; } catch (const std::exception& error) {
   auto& call = records_[index];
-  if (stop_ || !call.is_exact() || call.has_answer()) return;
+  if (stop_ || call.has_answer()) return;
   call.thrown = current_thrown();
   call.answer = std::string(error.what()).substr(0, max_answer_bytes);
   errors_[index] = std::current_exception();
@@ -192,13 +193,12 @@ CallRecord StepCalls::new_record(const std::string& request) const {
   // One record of a job stores its command.
   const bool has_command = std::ranges::count(records_, calls.command, &CallRecord::command) > 0;
   return {.saga_id = run_.cause.saga_id,
-          .name = first_call_name(run_.step, scope) + run_.cause.request,
+          .name = name_of_run(run_.step, scope) + run_.cause.request,
           .step = step_name_,
           .aggregate = index_key(run_.cause.key),
           .job = job(),
           .cause_id = run_.cause.id,
           .item = scope.item_text(),
-          .version = run_.version,
           .position = static_cast<std::uint32_t>(earlier) + 1,
           .request = request,
           .command_hash = calls.command_hash,
@@ -232,7 +232,6 @@ CallRecord StepCalls::commit(const CallRecord& record, bool reopens) {
 
 bool StepCalls::is_used_up(const CallRecord& stored, const CallRecord& record) const {
   if (stored.identity != record.identity || stored.is_dismissed()) return true;
-  if (!record.is_exact()) return stored.thrown == Thrown::park && stored.command_hash.empty();
   // An orchestrator's resend takes up the concluded call of its command.
   return stored.stage == CallRecord::Stage::concluded && run_.cause.command_key.empty();
 }
@@ -259,11 +258,8 @@ void StepCalls::reach(std::size_t index) {
 
 CallStatus StepCalls::begin_sending(std::size_t index) {
   auto call = records_[index];
-  if (std::exchange(claimed_, std::nullopt) == index) {
-    // Its start has just committed. Only an earlier release can have sent it before, under a shared key.
-    const bool may_have_been_sent = call.position <= call.shared;
-    return {may_have_been_sent ? CallStatus::State::unknown : CallStatus::State::voided, CallStatus::Source::function};
-  }
+  const bool has_just_begun = std::exchange(claimed_, std::nullopt) == index;
+  if (has_just_begun) return {CallStatus::State::voided, CallStatus::Source::function};
   // The resend window counts from the first sending that may have been applied, or from an operator's permission.
   const bool opens_window = !call.stands() || call.first_sent_at == TimePoint{};
   if (opens_window) std::tie(call.first_sent_at, call.step_time) = std::tie(run_.now, step_time_);
@@ -359,10 +355,10 @@ void StepCalls::note_uncaught_error(std::size_t index) {
 }
 
 void StepCalls::mark_polls() {
-  if (run_.step.kind != v1::QUERY || !run_.part.base_class().renews_polls) return;
+  if (run_.step.kind != v1::QUERY) return;
   for (auto& call : records_) {
     const bool has_stored_answer = call.has_answer() && call.answer;
-    if (is_own(call) && call.is_exact() && has_stored_answer) call.thrown = Thrown::not_yet;
+    if (is_own(call) && has_stored_answer) call.thrown = Thrown::not_yet;
   }
 }
 
@@ -392,7 +388,7 @@ void StepCalls::list_after_caught_error(std::span<const contract::EventType* con
   auto& listed = run_.journal.undecided;
   if (run_.step.kind == v1::COMPENSATION) {
     const auto leaves_work_open = [this](const auto* event) { return run_.step.leaves_open(*event); };
-    if (!run_.part.base_class().lists_unreversed_calls || std::ranges::any_of(events, leaves_work_open)) return;
+    if (std::ranges::any_of(events, leaves_work_open)) return;
     for (const auto& [index, error] : errors_)
       if (!records_[index].has_answer()) listed.insert(index);
   } else if (std::ranges::any_of(events, &contract::EventType::failure)) {

@@ -11,9 +11,7 @@
 
 namespace quadrille::runtime {
 
-/// CallRecord::name of the first call that a step makes in this scope.
-[[nodiscard]] std::string first_call_name(const contract::Step& step, const Scope& scope);
-/// What a command that continues a saga adds to that name.
+/// What makes the calls of a command that continues a saga differ from those of other such commands.
 [[nodiscard]] std::string command_suffix(const std::string& idempotency_key);
 
 /// The id of the timer that retries the withdrawal of this pending event.
@@ -30,7 +28,6 @@ class StepCalls {
     const Scope& scope;  ///< of that cause
     StepDatabase& database;
     CallJournal& journal;
-    std::uint64_t version = 0;  ///< of the aggregate
     TimePoint now{};
   };
   static constexpr std::size_t max_answer_bytes = 64U << 10U;
@@ -76,7 +73,6 @@ class StepCalls {
   [[nodiscard]] std::vector<std::string> step_emits(std::span<const contract::EventType* const> events);
 
  private:
-  friend class CallsAdapter;
   using Thrown = CallRecord::Thrown;
   using Index = std::optional<std::size_t>;  ///< into records_
 

@@ -24,7 +24,7 @@ void Callers::check_declarations() const {
     const auto* field = type->FindFieldByName(entry.second);
     if (field == nullptr || field->is_repeated() || field->type() != google::protobuf::FieldDescriptor::TYPE_STRING)
       throw Error(Disposition::stop, start + "'" + entry.second + "' is not one of its single string fields");
-    const auto takes_it = [&](const auto& route) { return !route.webhook && route.make()->GetDescriptor() == type; };
+    const auto takes_it = [&](const auto& route) { return route.make()->GetDescriptor() == type; };
     const auto asks_it = [&](const auto& list) { return list.query != nullptr && list.query->GetDescriptor() == type; };
     if (std::ranges::none_of(edge_.commands(), takes_it) && std::ranges::none_of(edge_.lists(), asks_it))
       throw Error(Disposition::stop, start + "name the message of a command route, or the query of a list");

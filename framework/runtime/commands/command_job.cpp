@@ -295,7 +295,7 @@ bool CommandJob::prepare_comparison(Transaction& transaction) {
   if (!first) return false;
   repeats_first_notice_ = first->is_repeated;
   if (repeats_first_notice_) return false;
-  if (!context_.part.base_class().allows_comparison) return false;
+  if (context_.part.orchestrates()) return false;
   cause_.earlier_success = std::make_shared<EarlierSuccess>(EarlierSuccess{wait_.success, first->step_time});
   return true;
 }

@@ -50,25 +50,6 @@ std::string deterministic_bytes(const google::protobuf::Message& message) {
   return bytes;
 }
 
-std::variant<CommandRequest, http::Response> parse_webhook(const std::string& path, const Webhook& webhook,
-                                                           const http::Request& request,
-                                                           google::protobuf::Message& command) {
-  if (!webhook.verify({request.headers, request.body})) return invalid_signature();
-  try {
-    const WebhookBody body(request);
-    const auto id = body.text_at(webhook.id);
-    if (id.empty())
-      return http::problem(400, "Delivery id missing", "The request has no string or integer at " + webhook.id + ".");
-    body.read(webhook.data, command);
-    return CommandRequest{.idempotency_key = webhook_key(path, id),
-                          .hash = webhook_hash,
-                          .trace_context = telemetry::sampler().next(""),
-                          .webhook = true};
-  } catch (const JsonError& error) {
-    return http::problem(400, "The body is not a valid " + std::string(command.GetDescriptor()->name()), error.what());
-  }
-}
-
 }  // namespace
 
 std::string webhook_key(const std::string& path, const std::string& delivery_id) {
@@ -121,7 +102,6 @@ std::chrono::seconds preferred_wait(std::string_view header) {
 std::variant<CommandRequest, http::Response> parse_command_request(const Edge::CommandRoute& route,
                                                                    const http::Request& request, const Callers& callers,
                                                                    google::protobuf::Message& command) {
-  if (route.webhook) return parse_webhook(route.path, *route.webhook, request, command);
   const auto sent_key = request.header("idempotency-key");
   const auto key = unquote_idempotency_key(sent_key);
   if (!is_short_ascii(key))

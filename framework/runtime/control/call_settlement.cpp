@@ -77,8 +77,6 @@ std::string checked_answer(const CallRecord& call, const std::string& answer) {
     if (!holds) throw Error(Disposition::park, text);
   };
   const auto& type = call.answer_type;
-  require(call.identity != CallRecord::derived_identity,
-          "the records of these calls are lost; reverse the calls at the provider, and dismiss this one");
   require(answer.size() <= StepCalls::max_answer_bytes,
           "an answer has at most " + std::to_string(StepCalls::max_answer_bytes) + " bytes");
   if (type == "bool") {

@@ -138,7 +138,6 @@ bool KeyGuard::may_replace_orphan(const KeyLocks::Attempt& attempt, const Clock&
 }
 
 bool KeyGuard::resume_interrupted(const KeyLocks::Attempt& attempt, Job& job, const Clock& clock) {
-  if (!attempt.owner.ends_with(keeps_call_records)) job.calls.interrupted_without_journal = true;
   if (!job.needs_run()) return true;
   const bool is_news = has_new_crashes(attempt, job);
   if (job.attempt.was_interrupted() && !is_news) return true;

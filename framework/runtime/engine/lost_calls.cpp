@@ -30,7 +30,7 @@ bool belongs_to_batch(const CallRecord& call, std::span<const JobPtr> batch) {
 void end_lost_calls(const Part& part, const Job& job, std::span<const JobPtr> batch, JobRows& rows) {
   constexpr std::chrono::seconds usual_retry{30};
   for (auto& call : rows.calls) {
-    if (!may_hold_up(part, call) || rows.now < call.started_at + usual_retry) continue;
+    if (!may_hold_up(call) || rows.now < call.started_at + usual_retry) continue;
     if (!is_on_aggregate_of(call, job)) continue;
     // The claims of the batch's own jobs are visible but not committed, so they say nothing about their steps.
     if (belongs_to_batch(call, batch)) continue;

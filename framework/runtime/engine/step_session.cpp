@@ -55,7 +55,7 @@ void StepSession::restart(Rerun reason) {
 }
 
 void StepSession::discard(Rerun reason) {
-  if (!result_.has_called || !environment_.part.base_class().allows_late_errors) restart(reason);
+  if (!result_.has_called) restart(reason);
   if (!discarded_) discarded_ = reason;
 }
 
@@ -317,8 +317,7 @@ bool StepSession::defer(ReadGuard::Statement& write, std::span<const ReadGuard::
 bool StepSession::may_skip_savepoint(const ReadGuard::Statement& statement) const {
   if (!is_open_ || !is_optimistic_) return false;
   if (!is_contained_ || is_undo(statement)) return false;
-  return environment_.part.base_class().allows_late_errors &&
-         !environment_.rejected_statements.contains(statement.text);
+  return !environment_.rejected_statements.contains(statement.text);
 }
 
 std::vector<SqlRow> StepSession::run_in_own_transaction(ReadGuard::Statement& statement,
@@ -390,7 +389,6 @@ const char* StepSession::why_not_deferred(const SqlEffects& statement) const {
   if (shape.kind == SqlShape::Kind::other && !may_assume_row) return "other_statement";
   if (statement.is_suspended) return "slow_table";
   if (!statement.is_plain || shape.kind == SqlShape::Kind::query) return "trigger_or_function";
-  if (!environment_.part.base_class().allows_late_errors) return "older_class";
   return may_defer_ && !is_open_ ? nullptr : "direct";
 }
 

@@ -66,10 +66,6 @@ void EdgeService::serve(http::HttpServer& server) {
   callers_.check_declarations();
   for (const auto& route : edge_.commands()) {
     static_cast<void>(part_.step(route.step));  // a wrong name stops the start, not the first request
-    if (route.webhook && (route.webhook->id.empty() || !route.webhook->verify))
-      throw Error(Disposition::stop,
-                  "webhook " + route.path +
-                      " needs `id`, the place of the delivery id, and `verify`, a function that checks the signature");
     server.post(route.path, guarded([this, &route](const Request& request, MessagePtr& asked) {
       return with_policy_link(command(route, request, asked));
     }), max_commands);
@@ -117,7 +113,7 @@ Response EdgeService::command(const Edge::CommandRoute& route, const Request& re
   parsed.patience -= std::chrono::ceil<std::chrono::milliseconds>(std::chrono::steady_clock::now() - request.arrived);
   parsed.is_abandoned = request.is_abandoned;
   auto response = commands_.run(part_.step(route.step), *command, parsed);
-  if (const auto& step = *part_.step(route.step).declared; step.cancels && !route.webhook && response.status < 300) {
+  if (const auto& step = *part_.step(route.step).declared; step.cancels && response.status < 300) {
     const auto wanted = preferred_wait(request.header("prefer"));
     const auto place = waiting_places_.try_to_take();
     return await_cancellation(part_, step, store_, response, wanted.count() > 0 ? wanted : std::chrono::seconds(10),
@@ -157,7 +153,7 @@ Response EdgeService::saga(const std::string& key, const std::string& saga_id, c
   nlohmann::json members{{"key", key}, {"saga_id", saga_id}, {"state", result.state}, {"verdict", result.verdict}};
   if (result.end) {
     members["event"] = std::string(result.end->GetTypeName());
-    if (auto data = fields_for_clients(part_, edge_, *result.end); !data.is_null()) members["data"] = std::move(data);
+    members["data"] = fields_for_clients(edge_, *result.end);
   }
   const auto body = members.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
   Response response{200, body, "application/json", {{"Vary", "Prefer"}}};

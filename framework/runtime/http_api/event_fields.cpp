@@ -86,12 +86,13 @@ void check_end_events(const Part& part, const Edge& edge) {
   }
 }
 
-nlohmann::json fields_for_clients(const Part& part, const Edge& edge, const google::protobuf::Message& event) {
+nlohmann::json fields_for_clients(const Edge& edge, const google::protobuf::Message& event) {
   auto fields = public_fields(event);
   const auto chosen = edge.end_events().find(event.GetDescriptor());
-  if (chosen == edge.end_events().end()) return part.base_class().shows_end_events ? fields : nlohmann::json();
+  // An end event may have fields for other participants only, such as what the parcel has cost the shop.
+  const auto paths = chosen == edge.end_events().end() ? std::vector<std::string>{"reason"} : chosen->second;
   auto shown = nlohmann::json::object();
-  for (auto path : chosen->second) {
+  for (auto path : paths) {
     std::ranges::replace(path, '.', '/');
     if (const nlohmann::json::json_pointer place("/" + path); fields.contains(place)) shown[place] = fields[place];
   }

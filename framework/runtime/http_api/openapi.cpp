@@ -61,9 +61,9 @@ class OpenApiWriter {
       add_problem(operation, "410", "The saga no longer waits for this command.");
     }
     operation["responses"]["200"]["description"] = "The step ran and recorded no event.";
-    // A client waits for the result of its cancellation. The sender of a webhook only gets the usual receipt.
+    // A client waits for the result of its cancellation.
     if (const auto* step = contract.FindMethodByName(route.step);
-        step != nullptr && step->options().GetExtension(v1::step).cancels() && !route.webhook) {
+        step != nullptr && step->options().GetExtension(v1::step).cancels()) {
       auto& responses = operation["responses"];
       responses["200"] = {{"description", "The saga is cancelled."}, {"content", responses["201"]["content"]}};
       responses["202"]["description"] = "The result is not known yet. Send the request again.";
@@ -71,14 +71,8 @@ class OpenApiWriter {
       add_problem(operation, "404", "No saga has this key.");
       add_problem(operation, "410", "It is too late to cancel.");
     }
-    if (route.webhook) {
-      operation["parameters"].erase(0);
-      operation["requestBody"]["content"]["application/json"]["schema"] = {{"type", "object"}};
-      add_problem(operation, "401", "The signature is invalid.");
-    } else {
-      operation["parameters"].push_back({{"name", "If-Match"}, {"in", "header"}, {"schema", {{"type", "string"}}}});
-      add_problem(operation, "412", "If-Match does not name the current ETag of the aggregate's view.");
-    }
+    operation["parameters"].push_back({{"name", "If-Match"}, {"in", "header"}, {"schema", {{"type", "string"}}}});
+    add_problem(operation, "412", "If-Match does not name the current ETag of the aggregate's view.");
     add_operation(route.path, "post", std::move(operation));
   }
 

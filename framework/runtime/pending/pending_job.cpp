@@ -62,7 +62,6 @@ PendingJob::PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy&
     : MessageJob(its_source, engine, retry, describe_pending(message, terms), content_of(engine, message, terms)),
       message_(std::move(message)),
       is_gap_accepted_(terms.is_gap_accepted) {
-  calls.edited = message_.message.headers.contains(edited_header);
 }
 
 void PendingJob::request(RowRequest& rows) {
@@ -109,7 +108,7 @@ bool PendingJob::has_outlived_its_wait(JobRows& rows) const {
   if (!content_.wait || content_.crash) return false;
   const auto key = index_key(sole_key());
   return std::ranges::none_of(rows.transaction.calls().of_jobs(std::span(&key, 1), {}),
-                              [this](const CallRecord& call) { return may_hold_up(part(), call); });
+                              may_hold_up);
 }
 
 bool PendingJob::is_first_after_gap(const MessageFacts& facts, JobRows& rows) const {

@@ -84,11 +84,6 @@ bool cancels(const Part& part, Transaction& transaction, const Event& later, con
   return std::ranges::none_of(others, is_in_vain);
 }
 
-/// An older step obeys the rules if its signature does, which is known once it has run.
-bool obeys_rules(const Part& part, const PlannedStep& step) {
-  return part.base_class().obeys_rules || step.has_asked_rules;
-}
-
 /// The code of a compensation may rely on finding all of its steps done.
 bool needs_all_its_steps(const Part& part, const contract::Step& undo, const contract::Step& step) {
   const auto is_another_step = [&](const contract::Step& other) {
@@ -98,12 +93,11 @@ bool needs_all_its_steps(const Part& part, const contract::Step& undo, const con
 }
 
 bool may_be_skipped(const Part& part, const PlannedStep& step, const std::string& trigger) {
-  if (step.is_compensation()) return false;
+  if (part.orchestrates() || step.is_compensation()) return false;
   const auto* undo = part.declared().find_step(step.declared->compensated_by);
   // A compensation on another aggregate waits for the outcome of its step.
   if (undo != nullptr && !part.rules().distant_steps(*undo).empty()) return false;
-  if (step.declared->is_commanded) return part.event_type(trigger).command_to == part.name() && obeys_rules(part, step);
-  if (!part.base_class().obeys_rules) return false;
+  if (step.declared->is_commanded) return part.event_type(trigger).command_to == part.name();
   if (undo == nullptr) return !step.cancelled_by.empty();
   if (needs_all_its_steps(part, *undo, *step.declared)) return false;
   return undo->null_safe || !step.cancelled_by.empty();

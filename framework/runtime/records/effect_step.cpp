@@ -60,9 +60,7 @@ std::int64_t EffectStep::perform_numeric(Effect effect, const std::function<std:
 }
 
 void EffectStep::run_call(detail::OutsideCall& call) const {
-  Effect effect;
-  effect.set_function(std::string(call.effect));
-  if (call.request) effect.add_argument(std::string(*call.request));
+  auto effect = make_effect("outside", {call.request});
   // A rerun fills `effect` from the recording, without the function below. Only a real call can lack its answer, as
   // one that was too large to store does.
   bool answered = true;
@@ -77,10 +75,8 @@ void EffectStep::run_call(detail::OutsideCall& call) const {
     answered = call.answer.has_value();
     if (answered) effect.set_answer(std::move(*call.answer));
     store_response(call, effect);
-    store_rows(std::move(call.rows), effect);
   });
   if (answered) call.answer = std::move(*effect.mutable_answer());
-  call.rows = take_rows(effect);
 }
 
 bool EffectStep::hold(std::string_view resource, std::int64_t amount) {

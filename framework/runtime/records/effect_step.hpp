@@ -20,10 +20,8 @@ class EffectStep : public Step {
   [[nodiscard]] std::chrono::system_clock::time_point trigger_time() const override { return inner_.trigger_time(); }
   [[nodiscard]] Round round() const override { return inner_.round(); }
   [[nodiscard]] AlreadyRecorded already_recorded() override { return inner_.already_recorded(); }
-  [[nodiscard]] const google::protobuf::Message* recorded_outcome() const override { return inner_.recorded_outcome(); }
-  [[nodiscard]] bool undoes_calls() override { return inner_.undoes_calls(); }
-  [[nodiscard]] detail::Runner* step_runner() const override { return runtime_of(inner_).step_runner(); }
-  void note_exchange(std::function<void()> undone) override { inner_.note_exchange(std::move(undone)); }
+  [[nodiscard]] detail::Runner& step_runner() const override { return runtime_of(inner_).step_runner(); }
+  void note_exchange(std::function<void()> undone) override { runtime_of(inner_).note_exchange(std::move(undone)); }
 
   void run_call(detail::OutsideCall& call) const override;
   [[nodiscard]] bool hold(std::string_view resource, std::int64_t amount) override;

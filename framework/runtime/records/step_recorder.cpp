@@ -96,9 +96,8 @@ void StepRecorder::perform(Effect& effect, const std::function<void()>& execute)
   }
   in_effect_ = false;
   last_error_ = exception;
-  static_cast<StepRunner*>(step_runner())->note_effect(effect);
-  // An older step asks for its idempotency key and then calls by itself, so an error after that may be the call's.
-  after_call_ = effect.function() == "outside" || effect.function() == "idempotency_key";
+  static_cast<StepRunner&>(step_runner()).note_effect(effect);
+  after_call_ = effect.function() == "outside";
   append(effect);
   if (exception) std::rethrow_exception(exception);
 }
@@ -147,7 +146,6 @@ std::shared_ptr<RecordedRun> failed_run(const Tally& tally, const std::string& s
       std::ranges::find_if(tally.runs, [&](const auto& other) { return other->record.key() == run->record.key(); });
   run->record.set_version((*first_on_key)->record.version());
   run->record.set_error(error.empty() ? "an exception without a message" : shown_error(error));
-  run->record.set_has_call_records(true);
   return run;
 }
 

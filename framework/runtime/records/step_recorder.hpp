@@ -47,10 +47,6 @@ class StepRecorder final : public EffectStep {
     run_.already_recorded = true;
     return EffectStep::already_recorded();
   }
-  void run_call(detail::OutsideCall& call) const override {
-    if (call.is_read) run_.record.set_has_call_records(true);  // so that none is taken for lost
-    EffectStep::run_call(call);
-  }
   /// A rerun has no stored calls, so it makes only the run that follows a trial.
   void forget_trial_run() {
     run_.record.clear_effect();

@@ -12,7 +12,6 @@
 #include "contract/timers.hpp"
 #include "core/needs_other_version.hpp"
 #include "core/sha256.hpp"
-#include "quadrille/edge.hpp"
 #include "quadrille/error.hpp"
 
 #include <google/protobuf/dynamic_message.h>
@@ -22,13 +21,6 @@
 
 namespace quadrille::runtime {
 namespace {
-
-BaseClass base_class_of(const Participant& participant, bool steps_obey_rules) {
-  if (steps_obey_rules) return BaseClass::current();
-  if (dynamic_cast<const detail::CurrentOrchestrator*>(&participant) != nullptr)
-    return BaseClass::current_orchestrator();
-  return BaseClass::older();
-}
 
 using google::protobuf::Descriptor;
 using google::protobuf::DescriptorPool;
@@ -85,12 +77,8 @@ Part::Part(Participant& participant, const std::map<std::string, std::chrono::mi
   }
   check_laws(declared());
   const auto aggregate = participant.new_aggregate();
-  base_class_ = base_class_of(participant, aggregate->steps_obey_rules);
-  for (const auto& step : declared().steps)
-    if (!step.finishes.empty() && !base_class_.obeys_rules)
-      throw Error(Disposition::stop, "step " + step.finishes + " of " + name() +
-                                         " has or_waits, which the older base classes do not support; derive from steps::Name");
-  contract::add_implied_open_events(*participant.contract().file(), model_, base_class_.obeys_rules);
+  // An orchestrator's state machine takes the place of the rules.
+  if (!orchestrates()) contract::add_implied_open_events(*participant.contract().file(), model_);
   contract::Model whole_file;
   const auto depends_on_others = [this](const contract::Step& step) {
     return contract::may_end_a_loop(step) || (step.kind == v1::PIVOT && !step.open_events.empty()) ||
@@ -102,7 +90,7 @@ Part::Part(Participant& participant, const std::map<std::string, std::chrono::mi
   participant.upcasters(upcasters_);
   if (const auto shape = aggregate->shape(); !shape.empty()) snapshot_shape_ = sha256(fingerprint_ + shape);
   plan(timeouts);
-  if (!base_class_.obeys_rules) return;
+  if (orchestrates()) return;
   for (const auto& step : steps_) {
     step->cancelled_by = contract::cancelling_events(whole_file, *step->declared);
     step->is_or_triggers_pivot = contract::is_or_triggers_pivot(whole_file, *step->declared);

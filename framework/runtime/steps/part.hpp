@@ -6,7 +6,6 @@
 #include "history/rules.hpp"
 #include "quadrille/participant.hpp"
 #include "runtime/calls/outages.hpp"
-#include "runtime/steps/base_class.hpp"
 #include "telemetry/log.hpp"
 
 #include <google/protobuf/message.h>
@@ -50,8 +49,6 @@ struct PlannedStep {
   bool is_or_triggers_pivot = false;                   ///< known only if something cancels it
   bool outside_sagas = false;
   mutable std::atomic<bool> has_warned_of_add = false;
-  /// In an older base class: this process has seen the step's signature ask the rules before it runs.
-  mutable std::atomic<bool> has_asked_rules = false;
 
   [[nodiscard]] bool is_compensation() const { return declared->kind == v1::COMPENSATION; }
 };
@@ -76,7 +73,6 @@ class Part {
   [[nodiscard]] StreamName stream_of(const std::string& key) const { return {declared().aggregate, key}; }
   /// Its aggregate with this key; and where it commands others, the streams of its commands, one for each of them.
   [[nodiscard]] std::vector<StreamName> streams_of(const std::string& key) const;
-  [[nodiscard]] const BaseClass& base_class() const { return base_class_; }
   /// Receives the lines of Step::log(). Null in a test or a replay.
   [[nodiscard]] const telemetry::Log* step_log() const { return step_log_; }
   /// What this instance has learnt about its providers.
@@ -134,7 +130,6 @@ class Part {
   std::unique_ptr<const history::Rules> rules_;
   std::string fingerprint_;
   std::string snapshot_shape_;
-  BaseClass base_class_;
   std::vector<std::unique_ptr<PlannedStep>> steps_;
   std::map<std::string, std::vector<const PlannedStep*>> started_by_;
   std::set<std::string> emitted_;

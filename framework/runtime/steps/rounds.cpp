@@ -65,13 +65,6 @@ Scope scope_after(const PlannedStep& step, Scope scope, const std::multiset<std:
   return scope;
 }
 
-Scope scope_before(const contract::Step& step, Scope scope) {
-  if (!step.fan_out().empty()) scope.leave_item();
-  const auto loop = loop_name(step);
-  if (const auto rounds = scope.rounds(loop); rounds > 0) scope.set_rounds(loop, rounds - 1);
-  return scope;
-}
-
 Scope in_last_rounds(Scope scope, const std::map<std::string, std::uint32_t>& bounds) {
   for (const auto& [loop, max] : bounds)
     if (max > 0) scope.set_rounds(loop, std::max(scope.rounds(loop), max - 1));

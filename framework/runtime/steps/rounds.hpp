@@ -11,9 +11,6 @@ namespace quadrille::runtime {
 /// The scope of the events that the step has returned. Throws Error(park) if they begin a round beyond the bound.
 [[nodiscard]] Scope scope_after(const PlannedStep& step, Scope scope, const std::multiset<std::string>& events);
 
-/// The scope in which the step ran, from the scope of one of its events. A loop's last round counts as its first.
-[[nodiscard]] Scope scope_before(const contract::Step& step, Scope scope);
-
 /// The scope in which the next round of each loop is its last. `bounds` are by the loop's name.
 [[nodiscard]] Scope in_last_rounds(Scope scope, const std::map<std::string, std::uint32_t>& bounds);
 

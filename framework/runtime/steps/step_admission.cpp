@@ -33,7 +33,7 @@ bool starts_saga(const contract::EventType& event, const std::string& saga) {
 }
 
 /// A step has made the call and has ended without an event for it.
-bool is_left_standing(const CallRecord& call) { return call.is_exact() && call.stands() && !call.is_pending(); }
+bool is_left_standing(const CallRecord& call) { return call.stands() && !call.is_pending(); }
 
 }  // namespace
 
@@ -190,7 +190,7 @@ void StepAdmission::check_nothing_remains() const {
                     "; give " + part_.name() + " an upcaster for that event",
                 ReasonClass::contract);
   // A refusal lists the calls that it leaves.
-  if (has_outcome || !part_.base_class().lists_unreversed_calls) return;
+  if (has_outcome) return;
   std::vector<CallRecord> calls;
   database_.read([&](Transaction& transaction) {
     calls = transaction.calls().of_saga(cause_.saga_id, "", index_key(cause_.key));

@@ -186,7 +186,6 @@ std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<co
     throw;
   }
   runner_.calls().unreversed().note_statement(statement);
-  runner_.after_sql(statement, rows);
   if (statement == detail::undo_sql_statement) return rows;  // the store keeps the resources as they are
   if (const auto control = control_of(statement); control == SqlControl::begin || control == SqlControl::savepoint)
     first_savepoint_ = std::min(first_savepoint_, changes_.size());

@@ -39,7 +39,7 @@ bool lets_clients_cancel(const google::protobuf::FileDescriptor& contract) {
 MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigger, Step& step,
                            const detail::StepCode& code) {
   const auto run_step = [&] { return run_code(entry, trigger, step, code); };
-  const bool is_later_result = follows_result(step_of(entry));
+  const bool is_later_result = follows_result();
   if (run_.cause.withdraws) {
     // A timer repeats only the withdrawal that has failed, and not the step.
     withdrawals_.retry(code);
@@ -65,8 +65,8 @@ MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigge
   return MessagePtr(entry.outcome->New());
 }
 
-bool StepRunner::follows_result(const contract::Step& step) {
-  if (step.finishes.empty()) return false;
+bool StepRunner::follows_result() {
+  if (run_.step.finishes.empty()) return false;
   if (admission_.verdict() == StepAdmission::Verdict::forbidden) return true;
   return admission_.ruling().is_late || admission_.ruling().has_failed;
 }
@@ -74,7 +74,7 @@ bool StepRunner::follows_result(const contract::Step& step) {
 MessagePtr StepRunner::run_code(const detail::StepEntry& entry, const Message& trigger, Step& step,
                                 const detail::StepCode& code) {
   using detail::Signature;
-  const auto& declared = step_of(entry);
+  const auto& declared = run_.step;
   const auto skip = [&] {
     static_cast<void>(step.already_recorded());
     return MessagePtr(entry.outcome->New());
@@ -91,10 +91,6 @@ MessagePtr StepRunner::run_code(const detail::StepEntry& entry, const Message& t
     return outcome;
   };
 
-  // In an older base class, only some signatures come here. The runtime remembers which steps do, because it may skip
-  // only those. A step that another one calls directly does not count.
-  if (!run_.part.base_class().obeys_rules && &declared == &run_.step)
-    run_.part.step(declared.name).has_asked_rules = true;
   admission_.note_trigger(trigger);
   const auto verdict = admission_.verdict();
   if (verdict == StepAdmission::Verdict::forbidden && !only_compares()) {
@@ -106,7 +102,6 @@ MessagePtr StepRunner::run_code(const detail::StepEntry& entry, const Message& t
   if (!code.call) return admission_.is_out_of_turn() ? skip() : pass_on(entry, trigger);  // the step has no code
   if (declared.kind == v1::COMPENSATION && verdict == StepAdmission::Verdict::nothing_to_undo) {
     admission_.check_nothing_remains();
-    if (code.early_run) code.early_run();  // an older compensation still runs, to reverse calls that have no event
     return nothing_undone(declared, entry, trigger);
   }
 
@@ -127,15 +122,10 @@ MessagePtr StepRunner::run_code(const detail::StepEntry& entry, const Message& t
   });
 }
 
-const contract::Step& StepRunner::step_of(const detail::StepEntry& entry) const {
-  const auto* named = entry.rpc.empty() ? nullptr : run_.part.declared().find_step(entry.rpc);
-  return named == nullptr ? run_.step : *named;
-}
-
 // The result of a step without code: its event, with the fields that it shares by name with its trigger and with the
 // event that the contract tells it to copy.
 MessagePtr StepRunner::pass_on(const detail::StepEntry& entry, const Message& trigger) {
-  const auto& declared = step_of(entry);
+  const auto& declared = run_.step;
   // The state of a shared aggregate would add up the amounts of an event that has undone nothing.
   const bool would_add_up = declared.kind == v1::COMPENSATION && entry.has_own_state;
   if (would_add_up && admission_.verdict() == StepAdmission::Verdict::nothing_to_undo &&
@@ -166,7 +156,7 @@ std::string StepRunner::cancel_reason(const Message& trigger, std::string_view u
 
 MessagePtr StepRunner::undo_each(const detail::StepEntry& entry, const Message& trigger,
                                  const std::function<MessagePtr(const Message&)>& code) {
-  const auto& declared = step_of(entry);
+  const auto& declared = run_.step;
   const auto events = admission_.events();
   const auto& type = *entry.undone->GetDescriptor();
   const auto emitted = declared.emits().size();
@@ -182,8 +172,6 @@ MessagePtr StepRunner::undo_each(const detail::StepEntry& entry, const Message& 
   };
   MessagePtr last;
   for (auto index = events.size(); index-- > 0;) {
-    undone_index_ = index;
-    if (older_) older_->begin_undoing(index);
     auto outcome = code(*run_.part.parse(std::string(type.full_name()), events[index]));
     if (emitted > 1 && last && choice_of(*last) != choice_of(*outcome))
       throw Error(Disposition::park,
@@ -229,10 +217,7 @@ MessagePtr nothing_undone(const contract::Step& step, const detail::StepEntry& e
   return detail::first_outcome(entry, trigger, contract::is_event(*entry.outcome->GetDescriptor()), step.open_events);
 }
 
-void StepRunner::before_call() {
-  ++notes_.begun_calls;
-  if (older_) older_->before_call();
-}
+void StepRunner::before_call() { ++notes_.begun_calls; }
 
 void StepRunner::note_effect(const control::v1::Effect& effect) {
   later_result_.note_effect(effect);
@@ -255,7 +240,6 @@ void StepRunner::log(detail::LogLevel level, std::string_view text) const {
 }
 
 void StepRunner::send(detail::OutsideCall& call) {
-  if (call.older) return call.older(&older());  // a function of an earlier release, such as Step::outside()
   if (call.is_read) {
     later_result_.note_read_from_provider();
   } else if (run_.cause.is_paid) {
@@ -266,52 +250,28 @@ void StepRunner::send(detail::OutsideCall& call) {
   calls_.prepare(call.answer_type);
   // A read's answer is not stored, so a wrong prediction must not make the step run again and get another one.
   if (call.is_read) run_.database.defer_nothing();
-  if (older_ && !call.is_read) older_->before_sending();
   const auto function = [&](std::string key) {
     std::string answer;
     calls_.reach_provider(std::string(call.provider), [&] { answer = call.function(std::move(key)); });
     return answer;
   };
   // A read changes nothing at its provider, so it needs neither an idempotency key nor a record.
-  call.answer = call.is_read ? function("") : calls_.call(call.request.value_or(""), function, call.terms);
+  call.answer = call.is_read ? function("") : calls_.call(call.request, function, call.terms);
   // A notice whose step has asked the provider may be news even if it equals an earlier one.
   if (runs_command()) later_result_.note_own_answer(call);
 }
 
-detail::compat::OlderFunctions& StepRunner::older() {
-  // The older functions would send their calls, because they know nothing of old answers.
-  if (run_.cause.earlier_success)
-    throw Error(Disposition::park,
-                "this notice may be a second payment, and step " + run_.step.name +
-                    " uses an older function for calls; check the payment at the provider, and discard the notice",
-                ReasonClass::business);
-  return older_run().functions();
-}
-
-OlderRun& StepRunner::older_run() {
-  if (!older_) older_ = make_older_run(*this);
-  return *older_;
-}
-
 StepDatabase& StepRunner::database() {
   if (calls_.is_within_call()) run_.database.defer_nothing();
-  // Only the older signature runs although a rule forbids it.
-  const bool runs_although_forbidden = admission_.is_forbidden() && !only_compares();
-  return older_ || runs_although_forbidden ? older_run().database() : run_.database;
-}
-
-void StepRunner::step_returned() {
-  if (older_) older_->step_returned();
-  calls_.step_returned();
+  return run_.database;
 }
 
 void StepRunner::step_threw(bool by_effect, bool after_call) {
-  if (older_) older_->step_threw(by_effect, after_call);
   if (by_effect && after_call) calls_.call_threw();
   calls_.step_threw(by_effect);
 }
 
-std::string StepRunner::review(std::span<Message* const> events) {
+void StepRunner::review(std::span<Message* const> events) {
   admission_.check_partial_undo();
   std::vector<const contract::EventType*> types;
   types.reserve(events.size());
@@ -320,8 +280,6 @@ std::string StepRunner::review(std::span<Message* const> events) {
     log(detail::LogLevel::warn, "the step refuses after its call " + key +
                                     "; `quadrille calls list` shows it until it is dismissed. If nothing is left to "
                                     "reverse, call step.needs_no_reversal() before the refusal");
-  const bool emits_although_forbidden = admission_.is_forbidden() && !events.empty();
-  return older_ || emits_although_forbidden ? older_run().review(events) : "";
 }
 
 }  // namespace quadrille::runtime

@@ -8,25 +8,6 @@
 
 namespace quadrille::runtime {
 
-class StepRunner;
-
-/// What a run needs besides if its program uses an older form. framework/compat defines it, and make_older_run().
-class OlderRun {
- public:
-  virtual ~OlderRun() = default;
-  [[nodiscard]] virtual detail::compat::OlderFunctions& functions() = 0;
-  [[nodiscard]] virtual StepDatabase& database() = 0;
-  virtual void before_call() = 0;
-  virtual void after_sql(std::string_view statement, std::span<const SqlRow> rows) = 0;
-  virtual void before_sending() = 0;
-  virtual void begin_undoing(std::size_t index) = 0;
-  virtual void step_returned() = 0;
-  virtual void step_threw(bool by_effect, bool after_call) = 0;
-  /// Returns why these events must not be recorded, if so.
-  [[nodiscard]] virtual std::string review(std::span<google::protobuf::Message* const> events) = 0;
-};
-[[nodiscard]] std::unique_ptr<OlderRun> make_older_run(StepRunner& runner);
-
 /// One run of a step: applies the contract's rules, and calls the step's code.
 class StepRunner final : public detail::Runner {
  public:
@@ -37,9 +18,6 @@ class StepRunner final : public detail::Runner {
 
   MessagePtr run(const detail::StepEntry& entry, const Message& trigger, Step& step,
                  const detail::StepCode& code) override;
-  /// Calls `code` for each event that the compensation undoes, newest first. Returns the last outcome.
-  MessagePtr undo_each(const detail::StepEntry& entry, const Message& trigger,
-                       const std::function<MessagePtr(const Message&)>& code);
   /// `forget` removes the effects of a trial run from the step record, before the real run begins.
   void on_end_of_trial(std::function<void()> forget) { forget_trial_run_ = std::move(forget); }
   void note_no_code() override { notes_.has_code = false; }
@@ -64,35 +42,29 @@ class StepRunner final : public detail::Runner {
   void note_no_reversal() override { calls_.unreversed() = {}; }
   [[nodiscard]] std::string cancel_reason(const Message& trigger, std::string_view usual) const override;
   void log(detail::LogLevel level, std::string_view text) const override;
-  void after_sql(std::string_view statement, std::span<const SqlRow> rows) {
-    if (older_) older_->after_sql(statement, rows);
-  }
   void send(detail::OutsideCall& call);
   /// For the step's own effects.
   [[nodiscard]] StepDatabase& database();
 
-  void step_returned();
   /// Called while the step's exception is handled. `by_effect`: a function of Step has thrown it. `after_call`: the
   /// step has used no resource and no SQL since its last call.
   void step_threw(bool by_effect, bool after_call);
-  /// Returns why the step's events must not be recorded, if so.
-  [[nodiscard]] std::string review(std::span<Message* const> events);
+  /// Checks the events that the step has returned against its calls, before they are recorded.
+  void review(std::span<Message* const> events);
 
   [[nodiscard]] const StepCalls::Run& context() const { return run_; }
   [[nodiscard]] StepCalls& calls() { return calls_; }
   [[nodiscard]] StepAdmission& admission() { return admission_; }
-  /// Among StepAdmission::events(), while undo_each() runs.
-  [[nodiscard]] std::optional<std::size_t> undone_index() const { return undone_index_; }
-  [[nodiscard]] detail::compat::OlderFunctions& older() override;
 
  private:
-  OlderRun& older_run();
-  [[nodiscard]] const contract::Step& step_of(const detail::StepEntry& entry) const;
   [[nodiscard]] MessagePtr run_code(const detail::StepEntry& entry, const Message& trigger, Step& step,
                                     const detail::StepCode& code);
   [[nodiscard]] MessagePtr pass_on(const detail::StepEntry& entry, const Message& trigger);
   /// The step finishes another one, and that wait has its result or has ended.
-  [[nodiscard]] bool follows_result(const contract::Step& step);
+  [[nodiscard]] bool follows_result();
+  /// Calls `code` for each event that the compensation undoes, newest first. Returns the last outcome.
+  [[nodiscard]] MessagePtr undo_each(const detail::StepEntry& entry, const Message& trigger,
+                                     const std::function<MessagePtr(const Message&)>& code);
   /// Calls the compensation of `finisher` for the success in `late`.
   void undo_late(const contract::Step& finisher, const Message& late, const detail::StepCode& code);
 
@@ -102,8 +74,6 @@ class StepRunner final : public detail::Runner {
   RunNotes notes_;
   LaterResult later_result_{run_, calls_, admission_, notes_};
   Withdrawals withdrawals_{run_, calls_, admission_, notes_, *this};
-  std::unique_ptr<OlderRun> older_;
-  std::optional<std::size_t> undone_index_;
   bool has_lost_answer_ = false;
   bool has_own_effect_ = false;  ///< outside of a withdrawal
   std::function<void()> forget_trial_run_;
@@ -112,7 +82,7 @@ class StepRunner final : public detail::Runner {
 
 /// Of a Step that the runtime has made.
 [[nodiscard]] inline StepAdmission& admission_of(Step& step) {
-  return static_cast<StepRunner*>(runtime_of(step).step_runner())->admission();
+  return static_cast<StepRunner&>(runtime_of(step).step_runner()).admission();
 }
 
 /// The outcome of a compensation with nothing to undo.

@@ -210,8 +210,7 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
   StepResult result{cause.saga_id, {}};
   Join join(step, database_);
   const auto* input = cause.withdraws ? &trigger : join.arrive(trigger, cause, scope);
-  StepRunner runner({part_, *step.declared, cause, scope, database_, journal_, event_count(loaded(cause.key)), now_},
-                    loaded(cause.key).facts);
+  StepRunner runner({part_, *step.declared, cause, scope, database_, journal_, now_}, loaded(cause.key).facts);
   StepContext context(step, runner);
   StepRecorder recorder(context, part_, step, trigger, cause, event_count(loaded(cause.key)), tally_);
   runner.on_end_of_trial([&recorder] { recorder.forget_trial_run(); });
@@ -226,7 +225,7 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
       runner.step_threw(recorder.last_effect_threw(), recorder.last_effect_was_call());
       throw;
     }
-    runner.step_returned();
+    runner.calls().step_returned();
     if (context.uses_sql()) database_.end_sql();
     tally_.step_seconds[running_step_].push_back(watch.seconds());
     if (cause.recorded_at) tally_.triggered[running_step_].push_back(*cause.recorded_at);
@@ -236,18 +235,13 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
     tally_.runs.back()->needs_inquiry = runner.needs_inquiry(*input);
     const auto& ruling = runner.admission().ruling();
     tally_.runs.back()->had_nothing_to_undo =
-        part_.base_class().obeys_rules && ruling.nothing_to_undo && ruling.to_withdraw.empty();
+        !part_.orchestrates() && ruling.nothing_to_undo && ruling.to_withdraw.empty();
     tally_.runs.back()->is_discarded = runner.is_discarded() || runner.has_undone_all_effects();
     if (const auto* winner = ruling.because; winner != nullptr && !runner.objection().empty())
       tally_.runs.back()->has_lost_race = winner->step != nullptr && winner->step != step.declared;
-    const auto objection = runner.review(events);
-    if (objection.empty()) {
-      if (!runner.is_discarded()) result.recorded = conclude(step, events, cause, context);
-    } else {
-      static_cast<void>(recorder.already_recorded());
-      tally_.warnings.push_back({objection, {.saga = cause.saga_id, .step = running_step_, .event = cause.id}});
-    }
-    if (result.recorded.empty()) ++tally_.steps[{running_step_, objection.empty() ? "nothing" : "overruled"}];
+    runner.review(events);
+    if (!runner.is_discarded()) result.recorded = conclude(step, events, cause, context);
+    if (result.recorded.empty()) ++tally_.steps[{running_step_, "nothing"}];
   }
   recorder.finish(result, events_, rows_.timers.armed);
   running_step_.clear();
@@ -315,7 +309,7 @@ std::vector<std::string> UnitOfWork::conclude(const PlannedStep& step,
     tally_.warnings.push_back(
         {"step " + running_step_ + " refused, but keeps what it took with add(); use take() unless that is intended",
          {.saga = cause.saga_id, .step = running_step_}});
-  auto& runner = *context.step_runner();
+  auto& runner = context.step_runner();
   const auto& cause_scope = runner.context().scope;
   const auto next_rounds = with_round_discounted(step, cause.hops, cause_scope, scope_after(step, cause_scope, types));
   const auto scope = runner.admission().marked(next_rounds);

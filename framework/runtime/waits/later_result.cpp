@@ -172,7 +172,7 @@ bool LaterResult::needs_inquiry(const Message& notice) const {
 }
 
 void LaterResult::check_is_owed(const detail::OutsideCall& call) const {
-  if (!owed_requests_ || owed_requests_->contains(StepCalls::stored_request(call.request.value_or("")))) return;
+  if (!owed_requests_ || owed_requests_->contains(StepCalls::stored_request(call.request))) return;
   // A capture with another session id would be a second capture.
   throw Error(Disposition::park,
               "step " + run_.step.name +

@@ -35,7 +35,7 @@ bool OldAnswers::answer(detail::OutsideCall& call) { return give(call, whole_req
 bool OldAnswers::answer_similar(detail::OutsideCall& call) { return give(call, request_without_values); }
 
 bool OldAnswers::give(detail::OutsideCall& call, Comparable comparable) {
-  const auto request = comparable(StepCalls::stored_request(call.request.value_or("")));
+  const auto request = comparable(StepCalls::stored_request(call.request));
   const auto same = std::ranges::find_if(unclaimed_, [&](const CallRecord& made) {
     return comparable(made.request) == request && can_answer(made, call);
   });

@@ -4,6 +4,7 @@
 #include "cli/commands/contract_arguments.hpp"
 #include "cli/commands/source_arguments.hpp"
 #include "contract/fingerprint.hpp"
+#include "core/sha256.hpp"
 #include "replay/conform/overlay.hpp"
 #include "replay/traffic/ndjson.hpp"
 #include "support/temporary/output_file.hpp"
@@ -27,11 +28,20 @@ struct ConformOptions {
   bool strict = false;
 };
 
+/// Events that an orchestrator has recorded in formats 1 to 5 carry the fingerprint of a SagaProgress without `reason`.
+std::string fingerprint_without_reason(const google::protobuf::ServiceDescriptor& service) {
+  constexpr std::string_view reason = "  4 reason string single option=\n";
+  auto text = contract::canonical_text(service);
+  if (const auto at = text.find(reason, text.find("\nmessage quadrille.v1.SagaProgress ")); at != std::string::npos)
+    text.erase(at, reason.size());
+  return sha256(text);
+}
+
 std::set<std::string> fingerprints(const checker::Contracts& contracts) {
   std::set<std::string> known;
   for (const auto& participant : contracts.reading().model.participants)
     if (const auto* service = contracts.pool().FindServiceByName(participant.service); !participant.external)
-      known.insert({contract::fingerprint(*service), contract::legacy_fingerprint(*service)});
+      known.insert({contract::fingerprint(*service), fingerprint_without_reason(*service)});
   return known;
 }
 

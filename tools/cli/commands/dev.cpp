@@ -4,7 +4,6 @@
 #include "local_servers/dev/exports.hpp"
 #include "local_servers/dev/restarter.hpp"
 #include "local_servers/dev/saved_settings.hpp"
-#include "local_servers/dev/shop_opening.hpp"
 #include "local_servers/dev/step_failures.hpp"
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/private_file.hpp"
@@ -33,13 +32,11 @@ struct DevOptions {
   std::vector<std::string> services;
   std::vector<std::string> providers;
   std::vector<std::string> settings;
-  bool orchestrated = false;
-  bool no_stock = false;
   bool no_tracker = false;
   bool cluster = false;
 };
 
-/// `payment=build/bin/shop-payment`
+/// `payment=build/bin/payment`
 dev::ServiceSpec parse_service(const std::string& text) {
   const auto equals = text.find('=');
   if (equals == std::string::npos || equals == 0)
@@ -101,15 +98,6 @@ DevOptions with_project(DevOptions options) {
   if (options.folder.empty()) options.folder = project.root() / ".dev";
   if (options.migrations.empty()) options.migrations = project.root() / "migrations";
   return options;
-}
-
-/// Without a project, the shop is the default. An installation does not have it.
-void require_shop(const std::vector<dev::ServiceSpec>& shop) {
-  const auto is_built = [](const dev::ServiceSpec& service) { return !embedded::find_program(service.program).empty(); };
-  if (std::ranges::none_of(shop, is_built))
-    throw std::runtime_error(
-        "no project to run; pass --project FOLDER, such as `quadrille dev run --project .`, or create a project with "
-        "`quadrille new project --example`");
 }
 
 void require_programs(const std::vector<dev::ServiceSpec>& services) {
@@ -221,6 +209,10 @@ void wait_for_stop(const sigset_t& signals, const DevOptions& options, dev::Syst
 }
 
 void run(const DevOptions& options, bool start_services) {
+  if (options.services.empty())
+    throw std::runtime_error(
+        "no project to run; pass --project FOLDER, such as `quadrille dev run --project .`, or create a project with "
+        "`quadrille new project --example`");
   const auto signals = block_stop_signals();  // from the first server on: a Ctrl-C while starting is obeyed right after
   const std::optional<embedded::TemporaryFolder> temporary =
       options.folder.empty() ? std::make_optional<embedded::TemporaryFolder>() : std::nullopt;
@@ -229,10 +221,7 @@ void run(const DevOptions& options, bool start_services) {
   dev::lock_folder(folder);
   std::vector<dev::ServiceSpec> services;
   for (const auto& text : options.services) services.push_back(parse_service(text));
-  const bool shop = services.empty();
   const auto binaries = std::filesystem::canonical("/proc/self/exe").parent_path();
-  if (shop) services = options.orchestrated ? dev::orchestrated_services(binaries) : dev::shop_services(binaries);
-  if (shop && start_services && !options.orchestrated) require_shop(services);
   const bool tracker = start_services && !options.no_tracker;
   if (tracker) services.push_back(dev::tracker_service(binaries, folder));
   if (tracker) services.back().environment["QUADRILLE_DEV_SERVICES"] = folder / "services.json";
@@ -247,8 +236,6 @@ void run(const DevOptions& options, bool start_services) {
                       .port = [&](const std::string& name) { return dev::saved_port(folder, name); },
                       .password = [&](const std::string& name) { return dev::saved_password(folder, name); },
                       .providers = providers});
-  if (shop && !options.no_stock)
-    (options.orchestrated ? shop::open_orchestrated_shop : shop::open_shop)(system, shop::usual_opening());
   auto restarters = start_services && !options.project.empty() ? restarters_of(options, system) : Restarters();
   if (start_services) {
     system.start_all();
@@ -269,10 +256,6 @@ void run(const DevOptions& options, bool start_services) {
   if (std::string token; tracker && std::ifstream(folder / "tracker-token") >> token)
     std::cout << "\nOpen the console with that token, and start a saga there:\n  http://" << system.http("tracker")
               << "/#/start?token=" << token << "\n";
-  if (start_services && shop)
-    std::cout << "\nPlace an order:\n  curl -i http://" << system.http(services.front().participant)
-              << (options.orchestrated ? "/checkouts" : "/orders") << " -H 'Idempotency-Key: 1' \\\n"
-              << "    -d '{\"customer_id\": \"ada\", \"item\": \"clock\", \"quantity\": 1, \"amount_cents\": 2500}'\n";
   print_exports(system, start_services, folder / "env");
   std::cout << "\nLogs and data in " << folder.string() << (temporary ? " (removed at the end)" : "") << "\n";
   wait_for_stop(signals, options, system, restarters,
@@ -301,16 +284,6 @@ void add_options(CLI::App& command, DevOptions& options) {
       ->excludes(service);
   command.add_flag("--no-tracker", options.no_tracker, "Do not start the tracker and its console");
   command.add_flag("--cluster", options.cluster, "Start a three-node NATS cluster with three replicas per stream");
-  // Only the shop needs these flags, so they are hidden. framework/docs/reference/older-forms.md lists them.
-  command.add_flag("--orchestrated", options.orchestrated)->group("");
-  command.add_flag("--no-stock", options.no_stock)->group("");
-}
-
-/// CLI11's `excludes` would name the hidden flag in the help of the other two.
-void check_orchestrated(const CLI::App& command) {
-  for (const auto* other : {"--service", "--project"})
-    if (command.count("--orchestrated") > 0 && command.count(other) > 0)
-      throw CLI::ExcludesError(other, "--orchestrated");
 }
 
 }  // namespace
@@ -339,8 +312,6 @@ void add_dev(CLI::App& app, int&) {
                           "NAME=PROGRAM, may be repeated; a local provider, which listens on $PORT. The participants "
                           "get its URL as their setting NAME-url");
   command->callback([options, command, run_command] {
-    check_orchestrated(*command);
-    check_orchestrated(*run_command);
     run(with_project(*options), run_command->parsed());
   });
 }

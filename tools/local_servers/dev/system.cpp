@@ -203,18 +203,4 @@ ServiceSpec tracker_service(const std::filesystem::path& binaries, const std::fi
           {{"QUADRILLE_OPERATOR_NATS_URL", "operator"}}};
 }
 
-std::vector<ServiceSpec> shop_services(const std::filesystem::path& binaries) {
-  std::vector<ServiceSpec> services;
-  for (const auto* participant : {"order", "payment", "inventory", "shipping"})
-    services.push_back({participant, binaries / (std::string("shop-") + participant), {}});
-  return services;
-}
-
-std::vector<ServiceSpec> orchestrated_services(const std::filesystem::path& binaries) {
-  std::vector<ServiceSpec> services;
-  for (const auto* participant : {"checkout", "till", "shelf", "parcels"})
-    services.push_back({participant, binaries / (std::string("orchestrated-") + participant), {}});
-  return services;
-}
-
 }  // namespace quadrille::dev

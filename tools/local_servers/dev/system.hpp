@@ -114,8 +114,4 @@ class System {
 /// The tracker, with its program in `binaries`. Its token, for acts, is in `folder`/tracker-token.
 [[nodiscard]] ServiceSpec tracker_service(const std::filesystem::path& binaries, const std::filesystem::path& folder);
 
-/// The reference shop, with its programs in `binaries`; and the one that is conducted.
-[[nodiscard]] std::vector<ServiceSpec> shop_services(const std::filesystem::path& binaries);
-[[nodiscard]] std::vector<ServiceSpec> orchestrated_services(const std::filesystem::path& binaries);
-
 }  // namespace quadrille::dev

@@ -119,7 +119,6 @@ class Restoration {
     const auto restored = append();
     mark_handled();
     note_steps_without_events();
-    reserve_keys();
     find_edits();
     list_renewed_calls();
     for (const auto& outcome : outcomes_) note_step(outcome);
@@ -289,19 +288,6 @@ class Restoration {
       for (const auto& step : participant_.steps)
         if (includes(step.triggers, event.type))
           list(event.saga_id, step.name, "it handled event " + id + " and recorded nothing; check its holds and SQL");
-    }
-  }
-
-  void reserve_keys() {
-    std::set<std::pair<std::string, std::string>> emitted;  // cause and type
-    for (const auto& event : events_) emitted.emplace(event.causation_id, event.type);
-    for (const auto& step : participant_.steps) {
-      if (step.start != contract::Start::any_of || step.kind == v1::COMPENSATION) continue;
-      for (const auto& handled : handled_)
-        if (includes(step.triggers, handled.second.type) && std::ranges::none_of(step.emits(), [&](const auto& type) {
-              return emitted.contains({handled.first, type});
-            }))
-          reserve_first_key(step, handled.second, *transaction_);
     }
   }
 

@@ -18,9 +18,7 @@ void end_restored_calls(const contract::Step& step, const Event& event, Transact
   });
   IdempotencyKeys::Entries responses;
   for (auto& call : calls) {
-    // The lost attempt may have asked again, so only an answer that the step had accepted still holds.
-    const bool holds = call.has_answer() && call.rejections == 0;
-    runtime::apply(call, runtime::CallEvent::answered, holds ? call.answer : std::nullopt);
+    runtime::apply(call, runtime::CallEvent::answered, call.has_answer() ? call.answer : std::nullopt);
     call.stage = CallRecord::Stage::concluded;
     control::v1::StoredCommand command;
     if (!command.ParseFromString(call.command) || command.key().empty()) continue;
@@ -48,21 +46,6 @@ std::vector<v1::ActTaken> retries_of_refused_calls(const std::string& participan
     if (refused.contains(act.message_id()) || (message && names_refusal(message->reason))) retries.push_back(act);
   }
   return retries;
-}
-
-void reserve_first_key(const contract::Step& step, const Event& trigger, Transaction& transaction) {
-  // It is dismissed, so it is neither listed nor given to a compensation.
-  static_cast<void>(transaction.calls().start({.saga_id = trigger.saga_id,
-                                               .name = runtime::first_call_name(step, Scope::of(trigger.traceparent)),
-                                               .identity = "restored",
-                                               .step = step.name,
-                                               .job = trigger.id,
-                                               .cause_id = trigger.id,
-                                               .status = {CallStatus::State::voided, CallStatus::Source::operator_},
-                                               .stage = CallRecord::Stage::concluded,
-                                               .started_at = trigger.recorded_at,
-                                               .expires_at = trigger.recorded_at},
-                                              false));
 }
 
 }  // namespace quadrille::recover

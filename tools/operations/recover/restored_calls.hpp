@@ -11,9 +11,6 @@ namespace quadrille::recover {
 /// and stores the response of a command.
 void end_restored_calls(const contract::Step& step, const Event& event, Transaction& transaction);
 
-/// A step with several triggers has handled `trigger` without an event, and may have used its first key.
-void reserve_first_key(const contract::Step& step, const Event& trigger, Transaction& transaction);
-
 /// The operators' retries among the restored events that gave a call a new key, which the backup does not know.
 [[nodiscard]] std::vector<v1::ActTaken> retries_of_refused_calls(const std::string& participant,
                                                                  std::span<const Event> restored,

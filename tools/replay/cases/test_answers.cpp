@@ -58,7 +58,6 @@ std::string call_source(const Effect& effect) {
   if (effect.has_response()) return response_source(runtime::response_in(effect));
   const bool is_sql = effect.function() == "sql";
   const auto statement = bytes_source(effect.argument(0));
-  if (effect.function() == "calls") return ".calls(" + statement + rows_source(effect) + ")";
   if (effect.exception() != Effect::NONE)
     return (is_sql ? ".sql_throws(" + statement + ", " : ".outside_throws(") + "std::make_exception_ptr(" +
            exception_source(effect) + "))";
@@ -70,7 +69,7 @@ std::string call_source(const Effect& effect) {
 std::string answer_calls(const control::v1::StepRecord& record, bool runs_sql) {
   std::string source = runs_sql ? ".runs_sql()" : "";
   for (const auto& effect : record.effect())
-    if (((effect.function() == "sql" && !runs_sql) || effect.function() == "outside" || effect.function() == "calls") &&
+    if (((effect.function() == "sql" && !runs_sql) || effect.function() == "outside") &&
         !effect.argument().empty() && !effect.redacted_result())
       source += "\n      " + call_source(effect);
   return source;
@@ -79,7 +78,6 @@ std::string answer_calls(const control::v1::StepRecord& record, bool runs_sql) {
 std::string effect_calls(const google::protobuf::RepeatedPtrField<Effect>& effects, bool any_query) {
   std::string source;
   for (const auto& effect : effects) {
-    if (effect.function() == "idempotency_key") continue;
     source += "\n      .expects(" + bytes_source(effect.function()) + ", {";
     const auto& redacted = effect.redacted_argument();
     for (int i = 0; i < effect.argument_size(); ++i) {

@@ -199,7 +199,6 @@ class TestWriter {
         if (event.id() == run.cause_id() && !Scope::of(event.traceparent()).empty())
           body_ += "\n      .in_trace(" + contract::cpp_literal(event.traceparent()) + ")";
     if (run.has_trigger_time_us()) body_ += "\n      .triggered_at(" + std::to_string(run.trigger_time_us()) + ")";
-    if (run.has_outcome()) body_ += "\n      .outcome(" + message(run.outcome()) + ")";
     const bool has_effects = accepts_ || (run.has_step_record() && !record.truncated());
     if (has_effects && is_finished) body_ += effect_calls(record.effect(), has_database_ && !accepts_);
     body_ += has_effects ? ";\n" : ";  // without a complete step record, only events are compared\n";

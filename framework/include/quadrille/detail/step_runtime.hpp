@@ -19,9 +19,6 @@
 /// The interface between the public headers and the runtime. Programs do not use it.
 namespace quadrille {
 class Step;
-namespace detail::compat {
-class OlderFunctions;
-}  // namespace detail::compat
 
 namespace detail {
 
@@ -35,7 +32,6 @@ struct StepEntry {
   /// The fields that a compensation with nothing to undo does not copy from its trigger.
   std::vector<std::string_view> left_empty{};
   std::string_view reason{};  ///< the contract's option, for a step without code
-  std::string_view rpc{};     ///< empty: the running step. In the older base classes, one step can call another.
 };
 
 /// The first event of each of the outcome's groups, with the trigger's fields of the same name and type. An event of
@@ -69,8 +65,6 @@ struct StepCode {
   /// Calls the step's function with that signature. The outcome of a function that returns void is null. Empty
   /// for a step without code.
   std::function<Outcome(Signature, const google::protobuf::Message* undone)> call{};
-  /// Set by the older base classes, whose compensations do not wait for an outcome. Runs if there is nothing to undo.
-  std::function<void()> early_run{};
   /// Calls the compensation with this index in the contract, with a signature that takes the undone event.
   std::function<Outcome(int step_index, Signature, const google::protobuf::Message& trigger,
                         const google::protobuf::Message& undone)>
@@ -101,7 +95,6 @@ class Runner {
   [[nodiscard]] virtual std::string cancel_reason(const google::protobuf::Message& trigger,
                                                   std::string_view usual) const = 0;
   virtual void log(LogLevel level, std::string_view text) const = 0;
-  [[nodiscard]] virtual compat::OlderFunctions& older() = 0;
 };
 
 /// What an answer says about the effect of its call.
@@ -127,22 +120,16 @@ struct CallResponse {
 /// A request to another system, on its way through recording, replay and the test kit.
 struct OutsideCall {
   using Function = std::function<std::string(std::string key)>;
-  std::string_view effect = "outside";  ///< its name in a step record
-  std::optional<std::string_view> request{};
+  std::string_view request{};
   bool is_read = false;
   std::string_view provider{};  ///< if set, a temporary failure may be an outage of that provider
   CallTerms terms{};
   std::string answer_type{};
   Function function{};           ///< returns the encoded answer
   bool returns_nothing = false;  ///< to the step, so the step's result cannot depend on the answer
-  /// Set by an older function of Step, and runs instead of `function`. Gets null if a program implements the Step.
-  std::function<void(compat::OlderFunctions*)> older{};
-  /// Whether a replay can go on without an answer.
-  std::function<bool()> is_optional = [] { return false; };
 
   /// If the function throws, it may leave the provider's response here for the step record.
   std::optional<std::string> answer{};
-  std::vector<std::vector<std::optional<std::string>>> rows{};  ///< the result of the effect `calls`
 
   // Only a Provider sets the rest.
   std::optional<CallResponse> response{};  ///< the one that `function` has received
@@ -156,8 +143,7 @@ struct OutsideCall {
 class StepRuntime {
  public:
   virtual ~StepRuntime() = default;
-  /// Null if a program implements the Step.
-  [[nodiscard]] virtual Runner* step_runner() const = 0;
+  [[nodiscard]] virtual Runner& step_runner() const = 0;
   virtual void run_call(OutsideCall& call) const = 0;
   /// The last add() belongs to take() or give(). `undone` runs if a refusal undoes it, and may be empty.
   virtual void note_exchange(std::function<void()> undone) = 0;

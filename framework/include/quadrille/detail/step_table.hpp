@@ -52,7 +52,7 @@ class StepsBase : public Participant, public Routes {
     };
     StepCode code{.undo = std::cref(undo), .withdraw = std::cref(withdraw)};
     if (row.call != nullptr) code.call = std::cref(call);
-    return runner_of(step).run(row.entry, trigger, step, code);
+    return runtime_of(step).step_runner().run(row.entry, trigger, step, code);
   }
 
  protected:
@@ -62,27 +62,19 @@ class StepsBase : public Participant, public Routes {
 
   /// The body of a function that the participant's class does not override.
   static AlreadyRecorded NoCode(Step& step) {
-    runner_of(step).note_no_code();
+    runtime_of(step).step_runner().note_no_code();
     return {};
   }
 
   template <class Folded>
   static std::unique_ptr<Aggregate> NewAggregate() {
-    std::unique_ptr<Aggregate> aggregate(new Folded());  // std::make_unique would instantiate a pointer class per type
-    aggregate->steps_obey_rules = true;
-    return aggregate;
+    return std::unique_ptr<Aggregate>(new Folded());  // std::make_unique would instantiate a pointer class per type
   }
 
   /// Refers to a message of the service's file, or the linker would drop the file.
   template <class Message>
   static const google::protobuf::ServiceDescriptor& ServiceOf(const char* name) {
     return *Message::descriptor()->file()->FindServiceByName(name);
-  }
-
- private:
-  static Runner& runner_of(Step& step) {
-    if (auto* runner = runtime_of(step).step_runner()) return *runner;
-    throw Error(Disposition::stop, "the rules need the runtime's Step; test with quadrille::testing::Scenario");
   }
 };
 

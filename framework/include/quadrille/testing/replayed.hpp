@@ -1,6 +1,5 @@
 #pragma once
 
-#include "quadrille/outside.hpp"
 #include "quadrille/participant.hpp"
 
 #include <google/protobuf/message.h>
@@ -31,12 +30,6 @@ class StepAnswers {
   StepAnswers& responds(int status, std::string body, std::vector<std::string> headers = {}, bool is_resend = false);
   /// The next outside call throws instead.
   StepAnswers& outside_throws(const std::exception_ptr& error);
-  /// The result of Step::calls() for this step. Each row has a key, a request and an answer.
-  QUADRILLE_REPLACED_BY("the provider's id in the event that the compensation undoes")
-  StepAnswers& calls(const std::string& step, std::vector<Step::Row> rows = {});
-  /// The outcome from which `Step::outside<Outcome>` derives an answer that was not given.
-  QUADRILLE_REPLACED_BY("outside(answer)")
-  StepAnswers& outcome(const google::protobuf::Message& recorded);
   /// The step's next effect, as `quadrille case run` shows it: `.expects("add", {"balance/ada", "1200"})`. std::nullopt
   /// stands for any argument. A Scenario throws if the step does something else.
   StepAnswers& expects(std::string function, std::vector<std::optional<std::string>> arguments);
@@ -74,7 +67,6 @@ class StepAnswers {
   std::string trace_;
   std::optional<std::chrono::system_clock::time_point> now_;
   std::optional<std::chrono::system_clock::time_point> trigger_time_;
-  std::unique_ptr<google::protobuf::Message> outcome_;
 };
 
 /// The untyped half of Replayed.
