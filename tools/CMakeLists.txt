@@ -42,7 +42,7 @@ add_subdirectory(tracker)
 add_subdirectory(replay/cases)
 add_subdirectory(cli)
 quadrille_merge_libraries(checker asyncapi evolution graph observe report)
-quadrille_merge_libraries(replay archive asking cli console deploy dev inspect lookup scaffold shop_opening terminal traffic)
+quadrille_merge_libraries(replay archive asking cli console deploy dev inspect lookup scaffold terminal traffic)
 quadrille_merge_libraries(cases admin conform coverage erasure export lifecycle recover republish saga)
 if(PROJECT_IS_TOP_LEVEL)  # a parent project may be a copy of the example, with the same target names
   add_subdirectory(scaffold/example EXCLUDE_FROM_ALL)

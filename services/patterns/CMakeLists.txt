@@ -1,16 +1,17 @@
 # The examples of framework/docs/guides/patterns.md.
-quadrille_contract(manual_contracts
-  PROTOS aftersale.proto board.proto booking.proto cart.proto holiday.proto invoice.proto lending.proto
-         offer.proto render.proto subscription.proto transfer.proto)
+set(contracts ${PROJECT_SOURCE_DIR}/contracts/patterns)
+set(patterns aftersale board booking cart holiday invoice lending offer render subscription transfer)
+list(TRANSFORM patterns REPLACE ".+" "${contracts}/\\0.proto")
+quadrille_contract(manual_contracts IMPORT_DIR ${contracts} PROTOS ${patterns})
 quadrille_merge_messages(manual_contracts)
 target_include_directories(manual_contracts INTERFACE ${PROJECT_SOURCE_DIR}/services)
 
 # The example of framework/docs/guides/timeouts.md.
-quadrille_contract(checkout_example_contract PROTOS checkout.proto)
+quadrille_contract(checkout_example_contract IMPORT_DIR ${contracts} PROTOS ${contracts}/checkout.proto)
 target_include_directories(checkout_example_contract INTERFACE ${PROJECT_SOURCE_DIR}/services)
 
 # A back office that extends the long form of the three-step example.
 string(APPEND QUADRILLE_CONTRACTS_DIR ":${PROJECT_SOURCE_DIR}/tools/scaffold/example/contracts")  # protoc's import path, in this folder only
-quadrille_contract(office_contracts IMPORT_DIR webshop
-  PROTOS webshop/office/v1/office.proto webshop/office/v1/office_events.proto DEPS webshop_contracts)
+quadrille_contract(office_contracts IMPORT_DIR ${contracts}/webshop
+  PROTOS ${contracts}/webshop/office/v1/office.proto ${contracts}/webshop/office/v1/office_events.proto DEPS webshop_contracts)
 target_include_directories(office_contracts INTERFACE ${PROJECT_SOURCE_DIR}/services)

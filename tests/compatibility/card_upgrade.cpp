@@ -40,7 +40,7 @@ class CardUpgrade {
     rollout_.start(0, old_programs_);
     place_orders_with_calls_in_flight();
     rollout_.start(1, old_programs_);
-    rollout_.prepare(root() / "services/card/migrations", root() / "services/card");
+    rollout_.prepare(root() / "migrations/card", root() / "contracts/card");
     finish("old instances across the migration");
     rollout_.replace(1, binaries());
     hand_over("an old instance is killed beside a new one", 0, SIGKILL, old_programs_);

@@ -59,7 +59,7 @@ TEST(ReleasedContracts, MatchTheFingerprintsInTheirArchives) {
     for (const auto& file : fs::recursive_directory_iterator(release)) {
       if (file.path().extension() != ".qarc") continue;
       const bool is_shop = file.path().stem() == "shop";
-      const auto contracts = is_shop ? root() / "contracts/shop" : release.path() / "program/contracts";
+      const auto contracts = is_shop ? root() / "tests/contracts/shop" : release.path() / "program/contracts";
       const auto answer = tool({"conform", contracts, "--archive", file.path()});
       EXPECT_THAT(answer.exit_code, ::testing::AnyOf(0, 1)) << answer.output;
       EXPECT_THAT(answer.output, ::testing::Not(HasSubstr("QDR210"))) << file;

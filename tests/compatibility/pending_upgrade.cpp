@@ -63,7 +63,7 @@ class PendingUpgrade {
   /// The instance that has run longer holds the only partition, and so stores the messages.
   void switch_versions() {
     store_messages();
-    rollout_.prepare(root() / "services/card/migrations", root() / "services/card");
+    rollout_.prepare(root() / "migrations/card", root() / "contracts/card");
     hand_over("from old instances to new ones", {0, 1}, binaries());
     store_messages();
     hand_over("from new instances to old ones", {0, 1}, old_programs_);

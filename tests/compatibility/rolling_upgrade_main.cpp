@@ -20,7 +20,7 @@ namespace fs = std::filesystem;
 class RollingUpgrade {
  public:
   explicit RollingUpgrade(const fs::path& old)
-      : old_programs_(old / "build/dev/bin"), rollout_(dev::shop_services, old / "migrations") {
+      : old_programs_(old / "build/dev/bin"), rollout_(shop::shop_services, old / "migrations") {
     for (auto& [name, cents] : opening_.cents_by_customer) cents *= cents > 100'00 ? 10'000 : 1;
     for (auto& [name, pieces] : opening_.pieces_by_item) pieces *= pieces > 5 ? 10'000 : 1;
     shop::open_shop(system_, opening_);
@@ -56,7 +56,7 @@ class RollingUpgrade {
  private:
   void upgrade() {
     observe("old instances");
-    rollout_.prepare(root() / "migrations", "contracts/shop");
+    rollout_.prepare(root() / "migrations", "tests/contracts/shop");
     observe("old instances on the new schema");
     rollout_.replace(0, binaries());
     observe("old and new instances");

@@ -41,8 +41,8 @@ quadrille_library(test_prometheus
 function(quadrille_checkout_variant target)
   set(proto orchestrated/checkout/v1/checkout.proto)
   set(folder ${CMAKE_CURRENT_BINARY_DIR}/${target})
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${QUADRILLE_CONTRACTS_DIR}/${proto})
-  file(READ ${QUADRILLE_CONTRACTS_DIR}/${proto} contract)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/tests/contracts/${proto})
+  file(READ ${PROJECT_SOURCE_DIR}/tests/contracts/${proto} contract)
   while(ARGN)
     list(POP_FRONT ARGN regex replacement)
     string(REGEX REPLACE "${regex}" "${replacement}" changed "${contract}")
@@ -56,8 +56,8 @@ function(quadrille_checkout_variant target)
   file(CONFIGURE OUTPUT ${folder}/CMakeLists.txt
     CONTENT "quadrille_contract(${target}_contract PROTOS ${proto} DEPS orchestrated_contracts)\n" @ONLY)
   add_subdirectory(${folder} ${folder}/build)
-  quadrille_library(${target} SOURCES ${PROJECT_SOURCE_DIR}/framework/compat/shop/orchestrated/checkout.cpp
-    INCLUDE ${PROJECT_SOURCE_DIR}/framework/compat/shop DEPS ${target}_contract quadrille::api quadrille::orchestrator)
+  quadrille_library(${target} SOURCES ${PROJECT_SOURCE_DIR}/tests/support/shop/orchestrated/checkout.cpp
+    INCLUDE ${PROJECT_SOURCE_DIR}/tests/support/shop DEPS ${target}_contract quadrille::api quadrille::orchestrator)
 endfunction()
 
 add_library(precompiled_instances OBJECT EXCLUDE_FROM_ALL precompiled.cpp)

@@ -10,10 +10,11 @@ namespace quadrille {
 /// The shell command that builds a GoogleTest against the libraries of this build.
 inline std::string compile_command(const std::string& inputs, const std::string& program) {
   std::string flags;
-  for (const auto* include : {"framework/include", "framework/compat/shop", "tests"})
+  for (const auto* include : {"framework/include", "tests/support/shop", "tests"})
     flags += " -I" + (root() / include).string();
   const auto build = build_folder();
-  flags += " -I" + (build / "contracts/generated").string();
+  for (const auto* folder : {"contracts/generated", "tests/contracts/generated"})
+    flags += " -I" + (build / folder).string();
   std::string libraries;
   for (const auto& entry : std::filesystem::recursive_directory_iterator(build)) {
     const auto name = entry.path().filename().string();

@@ -19,7 +19,7 @@ void add(const google::protobuf::FileDescriptor& file, google::protobuf::FileDes
 }  // namespace
 
 const checker::Contracts& shop_contracts() {
-  static const checker::Contracts contracts({root() / "contracts/shop"}, {});
+  static const checker::Contracts contracts({root() / "tests/contracts/shop"}, {});
   return contracts;
 }
 

@@ -56,7 +56,7 @@ async function measure(folder) {
   ask(asOwner('shipping'), `${fill} VALUES ('stock/book', 1e12) ON CONFLICT (resource) DO UPDATE SET total = 1e12`);
   for (const name of ['payment', 'shipping']) ask(asOwner(name), tables + (form === 'audited' ? trigger : ''));
   if (instances > 1)
-    execFileSync(`${programs}/quadrille`, ['deploy', 'services/purchase', '--partitions=16', `--nats-url=nats://${host}:${natsPort}`]);
+    execFileSync(`${programs}/quadrille`, ['deploy', 'contracts/purchase', '--partitions=16', `--nats-url=nats://${host}:${natsPort}`]);
   for (let n = 1; n < instances; ++n)
     for (const name of ['payment', 'shipping'])
       await start([program, `--participant=${name}`, `--nats-url=nats://${host}:${natsPort}`, `--http=${host}:0`], /ready, /,

@@ -55,7 +55,7 @@ void add_filler(dev::System& system, long first, long end) {
 void measure(long size) {
   const auto programs = std::filesystem::canonical("/proc/self/exe").parent_path();
   const embedded::TemporaryFolder folder;
-  dev::System system({.folder = folder.path(), .services = dev::shop_services(programs)});
+  dev::System system({.folder = folder.path(), .services = shop::shop_services(programs)});
   shop::open_shop(system, {.cents_by_customer = {{"ada", 1}}, .pieces_by_item = {{"clock", 1}}});
   // Filling is much faster before the consumers exist. The later events keep the saga away from the end of the stream.
   const long earlier = size - std::min(size / 2, 5000L);

@@ -133,7 +133,7 @@ class Site {
   }
   static std::vector<dev::ServiceSpec> services(const fs::path& folder) {
     const auto binaries = fs::canonical("/proc/self/exe").parent_path();
-    auto specs = dev::shop_services(binaries);
+    auto specs = shop::shop_services(binaries);
     specs.push_back(dev::tracker_service(binaries, folder));
     return specs;
   }

@@ -105,7 +105,7 @@ class Year {
   const shop::Opening opening_{.cents_by_customer = {{"ada", 1LL << 50}, {"bob", 1LL << 50}},
                                .pieces_by_item = {{"clock", 1LL << 40}, {"lamp", 1LL << 40}}};
   const embedded::TemporaryFolder folder_;
-  dev::System system_{{.folder = folder_.path() / "system", .services = dev::shop_services(programs_)}};
+  dev::System system_{{.folder = folder_.path() / "system", .services = shop::shop_services(programs_)}};
   std::deque<pqxx::connection> connections_;
   std::uint64_t seed_ = 0;
 };

@@ -17,11 +17,17 @@ namespace fs = std::filesystem;
 /// The project name in the files of tools/scaffold/example.
 constexpr const char* purchase_project = "webshop";
 
-void copy_short_form(Edits& edits, const fs::path& source, const fs::path& contract) {
-  Edits files(source);
-  edits.create("contracts" / contract, files.text(contract));
+/// The contracts, services or migrations of an example.
+fs::path example_folder(const std::string& kind, const std::string& example) {
+  return data::folder("examples") / kind / example;
+}
+
+void copy_short_form(Edits& edits, const std::string& example) {
+  const auto contract = example + ".proto";
+  edits.create(fs::path("contracts") / contract, Edits(example_folder("contracts", example)).text(contract));
+  Edits code(example_folder("services", example));
   for (const fs::path file : {short_project::code_file, short_project::tests_file, short_project::main_file})
-    edits.create(file, files.text(file.filename()));
+    edits.create(file, code.text(file.filename()));
 }
 
 /// The files below these subfolders of `source`, relative to `source`.
@@ -29,7 +35,7 @@ std::vector<fs::path> files_below(const fs::path& source, const std::vector<std:
   std::vector<fs::path> paths;
   for (const auto& subfolder : subfolders)
     for (const auto& entry : fs::recursive_directory_iterator(source / subfolder))
-      if (entry.is_regular_file()) paths.push_back(entry.path().lexically_relative(source));
+      if (entry.is_regular_file()) paths.push_back(entry.path().lexically_normal().lexically_relative(source.lexically_normal()));
   return paths;
 }
 
@@ -42,7 +48,7 @@ void copy_purchase(Edits& edits, const Project& project) {
   if (project.form() == Form::long_form)
     subfolders.insert(subfolders.end(), {"contracts", "services"});
   else
-    copy_short_form(edits, data::folder("short"), "purchase.proto");
+    copy_short_form(edits, "purchase");
   Edits originals(source);
   for (const auto& path : files_below(source, subfolders)) {
     if (path == long_story_file)
@@ -77,11 +83,12 @@ void add_card_containers(Edits& edits, const Project& project) {
 }
 
 void copy_card(Edits& edits, const Project& project) {
-  const auto source = data::folder("card");
-  copy_short_form(edits, source, "card.proto");
+  copy_short_form(edits, "card");
+  const auto source = example_folder("services", "card");
   Edits originals(source);
-  for (const auto& path : files_below(source, {"local_providers", "migrations"}))
-    edits.create(path, originals.text(path));
+  for (const auto& path : files_below(source, {"local_providers"})) edits.create(path, originals.text(path));
+  const auto tables = example_folder("migrations", "card");
+  for (const auto& path : files_below(tables, {"."})) edits.create("migrations" / path, Edits(tables).text(path));
   edits.append("README.md", "\n#" + originals.text("README.md"));  // its title becomes a section
   add_card_containers(edits, project);
 }

@@ -183,7 +183,7 @@ TEST_F(JetStream, TakesWhatSomebodyHasMadeFromTheExportedStreams) {
     ASSERT_EQ(answers.size(), 1U) << what;
     EXPECT_FALSE(json::parse(answers.front()).contains("error")) << answers.front();
   };
-  const auto exported = json::parse(tool({"export", "contracts/shop", "--format", "streams"}).output);
+  const auto exported = json::parse(tool({"export", "tests/contracts/shop", "--format", "streams"}).output);
   for (const auto& stream : exported["streams"]) make("STREAM.CREATE." + stream["name"].get<std::string>(), stream);
   for (const auto& consumer : exported["consumers"]) {
     const auto& config = consumer["config"];
@@ -191,7 +191,7 @@ TEST_F(JetStream, TakesWhatSomebodyHasMadeFromTheExportedStreams) {
     make("CONSUMER.DURABLE.CREATE." + stream + "." + config["durable_name"].get<std::string>(),
          {{"stream_name", stream}, {"config", config}});
   }
-  const auto deployed = tool({"deploy", "contracts/shop", "--nats-url", server.url()});
+  const auto deployed = tool({"deploy", "tests/contracts/shop", "--nats-url", server.url()});
   EXPECT_EQ(deployed.exit_code, 0) << deployed.output;
 }
 

@@ -95,7 +95,7 @@ TEST_F(TlsToNats, TrustsNoServerWhoseCertificateHasExpiredOrIsForAnotherHost) {
 
 TEST_F(TlsToNats, IsReachedByEveryCommandWithWhatTheEnvironmentSays) {
   const auto right = server(right_);
-  const auto contracts = (root() / "contracts" / "shop").string();
+  const auto contracts = (root() / "tests/contracts/shop").string();
   const auto event_less = folder_.path() / "events.ndjson";
   std::ofstream(event_less) << "";
   const std::vector<std::vector<std::string>> commands{

@@ -16,22 +16,22 @@ namespace {
 using casefile::v1::Case;
 
 /// Payment as it is, and a line in a table of its own for each capture.
-class Booking final : public shop::payment::v1::PaymentSteps<shop::payment::Payment> {
+class Booking final : public shop::payment::v1::steps::PaymentWith<shop::payment::Payment> {
  public:
   shop::payment::v1::AuthorizeOutcome authorize(const shop::order::v1::OrderPlaced& placed,
-                                                const shop::payment::Payment& payment, Step& step) override {
+                                                Step& step, const shop::payment::Payment& payment) override {
     return right_.authorize(placed, payment, step);
   }
-  shop::payment::v1::LapseOutcome lapse(const v1::Timer& timer, const shop::payment::Payment& payment,
-                                        Step& step) override {
+  shop::payment::v1::LapseOutcome lapse(const v1::Timer& timer, Step& step,
+                                        const shop::payment::Payment& payment) override {
     return right_.lapse(timer, payment, step);
   }
   shop::payment::v1::VoidOutcome void_(const shop::inventory::v1::StockRefused& refused,
-                                       const shop::payment::Payment& payment, Step& step) override {
+                                       Step& step, const shop::payment::Payment& payment) override {
     return right_.void_(refused, payment, step);
   }
   shop::payment::v1::CaptureOutcome capture(const shop::inventory::v1::StockReserved& reserved,
-                                            const shop::payment::Payment& payment, Step& step) override {
+                                            Step& step, const shop::payment::Payment& payment) override {
     const std::vector<std::string> parameters{reserved.order_id()};
     static_cast<void>(step.sql("INSERT INTO public.booked (order_id) VALUES ($1)", parameters));
     return right_.capture(reserved, payment, step);

@@ -73,7 +73,7 @@ TEST_F(NatsClient, TlsSchemeUsesTheSystemTrustStore) {
   const auto own = certificates.signed_by("ca", "server", "IP:127.0.0.1,DNS:localhost");
   const auto server =
       start("tls { timeout: 30, cert_file: '" + own.certificate.string() + "', key_file: '" + own.key.string() + "' }");
-  const std::vector<std::string> deploy{binaries() / "quadrille", "deploy",   "contracts/shop",
+  const std::vector<std::string> deploy{binaries() / "quadrille", "deploy",   "tests/contracts/shop",
                                         "--participant",          "shipping", "--nats-url",
                                         "tls://" + address_};
   EXPECT_THAT(run(deploy).output, HasSubstr("check --tls-ca"));
@@ -90,7 +90,7 @@ TEST_F(NatsClient, FallsBackToTheUndecodedLoginWithOneWarning) {
   const auto server = start(R"(authorization { user: ada, password: 'Xy%41\z' })");
   const auto deploy = [&](const std::string& password) {
     return tool(
-        {"deploy", "contracts/shop", "--participant", "shipping", "--nats-url", "ada:" + password + "@" + address_});
+        {"deploy", "tests/contracts/shop", "--participant", "shipping", "--nats-url", "ada:" + password + "@" + address_});
   };
   for (const auto* password : {R"(Xy%41\z)", R"(Xy%41\\z)"}) {
     const auto literal = deploy(password);

@@ -12,7 +12,7 @@ namespace {
 dev::System::Options with_services(dev::System::Options options, const std::filesystem::path& folder,
                                    const Shop::Environment& environment) {
   options.folder = folder;
-  options.services = dev::shop_services(binaries());
+  options.services = shop::shop_services(binaries());
   options.services.push_back(dev::tracker_service(binaries(), folder));
   for (auto& service : options.services) {
     service.environment.insert(environment.begin(), environment.end());

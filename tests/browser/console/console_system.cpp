@@ -21,7 +21,7 @@ namespace fs = std::filesystem;
 
 /// What fails is parked soon.
 std::vector<dev::ServiceSpec> impatient_services(const std::string& payment_program, int max_attempts) {
-  auto specs = dev::shop_services(binaries());
+  auto specs = shop::shop_services(binaries());
   for (auto& spec : specs) {
     if (spec.participant == "payment") spec.program = binaries() / payment_program;
     spec.environment["QUADRILLE_MAX_ATTEMPTS"] = std::to_string(max_attempts);

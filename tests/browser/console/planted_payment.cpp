@@ -13,10 +13,10 @@ struct MisfoldedPayment : Payment {
   }
 };
 
-class PlantedPaymentService final : public v1::PaymentSteps<MisfoldedPayment> {
+class PlantedPaymentService final : public v1::steps::PaymentWith<MisfoldedPayment> {
  public:
-  v1::AuthorizeOutcome authorize(const order::v1::OrderPlaced& placed, const MisfoldedPayment& payment,
-                                 quadrille::Step& step) override {
+  v1::AuthorizeOutcome authorize(const order::v1::OrderPlaced& placed, quadrille::Step& step,
+                                 const MisfoldedPayment& payment) override {
     if (step.key().starts_with("amount"))
       static_cast<void>(step.outside("authorize " + std::to_string(100 * placed.amount_cents()) + " cents",
                                      [](const std::string&) { return std::string("approved"); }));
@@ -26,16 +26,16 @@ class PlantedPaymentService final : public v1::PaymentSteps<MisfoldedPayment> {
     }
     return right_.authorize(placed, payment, step);
   }
-  v1::LapseOutcome lapse(const quadrille::v1::Timer& timer, const MisfoldedPayment& payment,
-                         quadrille::Step& step) override {
+  v1::LapseOutcome lapse(const quadrille::v1::Timer& timer, quadrille::Step& step,
+                         const MisfoldedPayment& payment) override {
     return right_.lapse(timer, payment, step);
   }
-  v1::VoidOutcome void_(const inventory::v1::StockRefused& refused, const MisfoldedPayment& payment,
-                        quadrille::Step& step) override {
+  v1::VoidOutcome void_(const inventory::v1::StockRefused& refused, quadrille::Step& step,
+                        const MisfoldedPayment& payment) override {
     return right_.void_(refused, payment, step);
   }
-  v1::CaptureOutcome capture(const inventory::v1::StockReserved& reserved, const MisfoldedPayment& payment,
-                             quadrille::Step& step) override {
+  v1::CaptureOutcome capture(const inventory::v1::StockReserved& reserved, quadrille::Step& step,
+                             const MisfoldedPayment& payment) override {
     auto outcome = right_.capture(reserved, payment, step);
     if (step.key().starts_with("sql"))
       step.sql("INSERT INTO receipts (order_id, pieces) VALUES ($1, $2)",

@@ -42,14 +42,14 @@ TEST_F(PictureFiles, EveryKindLooksTheSameInLibrsvgAndChromium) {
   estate::generate_asyncapi(1, 50).write(at("50"));
   estate::generate(1, {12, 25, 0}).write(at("sagas"));
   const std::map<std::string, std::vector<std::string>> kinds{
-      {"saga", {"contracts/shop"}},
-      {"swimlanes", {"contracts/shop", "--swimlanes"}},
-      {"orchestrated", {"contracts/orchestrated"}},
+      {"saga", {"tests/contracts/shop"}},
+      {"swimlanes", {"tests/contracts/shop", "--swimlanes"}},
+      {"orchestrated", {"tests/contracts/orchestrated"}},
       {"loop", {build_folder() / "rule-examples/QDR140/faulty"}},
-      {"services", {"contracts/shop", "--view", "services"}},
+      {"services", {"tests/contracts/shop", "--view", "services"}},
       {"messages", {"tests/unit/asyncapi/samples", "--messages"}},
-      {"finding", {"contracts/shop", "--view", "finding:QDR142"}},
-      {"upstream", {"contracts/shop", "--view", "upstream:StockReserved"}},
+      {"finding", {"tests/contracts/shop", "--view", "finding:QDR142"}},
+      {"upstream", {"tests/contracts/shop", "--view", "upstream:StockReserved"}},
       {"overview", {at("50")}},
       {"ring", {at("sagas")}},
       {"group", {at("50"), "--view", "group:billing"}},
@@ -68,7 +68,7 @@ TEST_F(PictureFiles, EveryKindLooksTheSameInLibrsvgAndChromium) {
     convert_and_add(name, at(name + ".svg"));
   }
   convert_and_add("readme", root() / "framework/docs/images/purchase.svg");
-  expect_answer(tool({"graph", "contracts/shop", "-o", at("picture.png")}), 0);
+  expect_answer(tool({"graph", "tests/contracts/shop", "-o", at("picture.png")}), 0);
   add("the tool's own PNG", at("saga.svg"));
 
   const auto shares =
@@ -82,7 +82,7 @@ TEST_F(PictureFiles, EveryKindLooksTheSameInLibrsvgAndChromium) {
 }
 
 TEST_F(PictureFiles, PdfIsCompleteAndHasItsTextAsText) {
-  expect_answer(tool({"graph", "contracts/shop", "-o", at("flow.pdf")}), 0);
+  expect_answer(tool({"graph", "tests/contracts/shop", "-o", at("flow.pdf")}), 0);
   const auto pdf = content(at("flow.pdf"));
   EXPECT_TRUE(pdf.starts_with("%PDF-"));
   EXPECT_TRUE(pdf.ends_with("%%EOF\n"));
@@ -91,7 +91,7 @@ TEST_F(PictureFiles, PdfIsCompleteAndHasItsTextAsText) {
 
 TEST_F(PictureFiles, MissingConverterNamesItsPackage) {
   expect_answer(
-      run({binaries() / "quadrille", "graph", "contracts/shop", "--view", "service:order", "-o", at("flow.png")},
+      run({binaries() / "quadrille", "graph", "tests/contracts/shop", "--view", "service:order", "-o", at("flow.png")},
           {{"PATH", at("")}}),
       2, {"librsvg2-bin"});
   EXPECT_FALSE(std::filesystem::exists(at("flow.png")));

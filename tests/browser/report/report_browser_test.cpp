@@ -58,7 +58,7 @@ const std::string visit_all = R"(
 )";
 
 TEST(Report, HasAViewForEveryLink) {
-  const auto seen = look(report_of("contracts/shop"), visit_all);
+  const auto seen = look(report_of("tests/contracts/shop"), visit_all);
   const auto expect = [&](const char* hash, const char* view, const char* heading, const char* tab, const char* text) {
     const auto& one = seen.at(hash);
     EXPECT_EQ(one["view"], view);
@@ -85,7 +85,7 @@ TEST(Report, HasAViewForEveryLink) {
 }
 
 TEST(Report, ShowsEventFieldsSwimlanesAndHiddenPaths) {
-  const auto seen = look(report_of("contracts/shop"), R"(
+  const auto seen = look(report_of("tests/contracts/shop"), R"(
     await go('#/event/shop.payment.v1.PaymentAuthorized');
     const card = page().querySelector('main .card');
     const event = {text: card.textContent, comment: card.querySelector('p').textContent.trim()};
@@ -98,14 +98,14 @@ TEST(Report, ShowsEventFieldsSwimlanesAndHiddenPaths) {
     return {...event, lanes: page().querySelectorAll('.picture .lane').length, nodes: page().querySelectorAll('.picture .node').length};
   )");
   EXPECT_THAT(seen["text"].get<std::string>(), HasSubstr("amount_cents: uint64"));
-  EXPECT_THAT(content(root() / "contracts/shop/payment/v1/payment_events.proto"),
+  EXPECT_THAT(content(root() / "tests/contracts/shop/payment/v1/payment_events.proto"),
               HasSubstr("// " + seen["comment"].get<std::string>().substr(0, 30)));
   EXPECT_EQ(seen["lanes"], 4);
   EXPECT_EQ(seen["nodes"], 9);
 }
 
 TEST(Report, ShowsTheWrittenStepsAndOffersTheGeneratedOnes) {
-  const auto seen = look(report_of("services/card/card.proto"), R"(
+  const auto seen = look(report_of("contracts/card/card.proto"), R"(
     await go('#/saga/purchase');
     const steps = () => page().querySelectorAll('.picture .node:not(.inlet, .done, .undone, .outside)').length;
     const written = steps();
@@ -196,7 +196,7 @@ TEST(Report, EventPageOfAsyncApiIsLegibleAndShowsAMissingSender) {
 }
 
 TEST(Report, OrchestratedSagaHasStepsInALineAndCompensationsBesideThem) {
-  const auto at = look(report_of("contracts/orchestrated"), R"(
+  const auto at = look(report_of("tests/contracts/orchestrated"), R"(
     await go('#/saga');
     return Object.fromEntries([...page().querySelectorAll('[data-node]')].map((one) => {
       const box = one.querySelector('.border').getBBox();
@@ -212,12 +212,12 @@ TEST(Report, OrchestratedSagaHasStepsInALineAndCompensationsBesideThem) {
 
 TEST(Report, FitsANarrowPage) {
   constexpr int width = 400;
-  const auto seen = look(report_of("contracts/shop"), visit_all, width);
+  const auto seen = look(report_of("tests/contracts/shop"), visit_all, width);
   for (const auto& [hash, one] : seen.items()) EXPECT_LE(one["width"], width) << hash;
 }
 
 TEST(Report, LightsWhatTakesPartInAScenario) {
-  const auto lit = look(report_of("contracts/shop"), R"(
+  const auto lit = look(report_of("tests/contracts/shop"), R"(
     const lit = {};
     await go('#/saga/checkout');
     for (const link of [...page().querySelectorAll('.scenarios a')]) {
@@ -238,7 +238,7 @@ TEST(Report, LightsWhatTakesPartInAScenario) {
 }
 
 TEST(Report, FindsByKeyboardAlone) {
-  const auto answer = look(report_of("contracts/shop"), R"(
+  const auto answer = look(report_of("tests/contracts/shop"), R"(
     await press('/');
     const focused = page().activeElement.id;
     await type('ship');
@@ -342,7 +342,7 @@ TEST(Report, NamesTheChannelAndProtocolOfAnAsyncApiMessage) {
 }
 
 TEST(Report, RunsNothingThatItDoesNotBring) {
-  const auto look = look_at(report_of("contracts/shop"), R"(
+  const auto look = look_at(report_of("tests/contracts/shop"), R"(
     const script = page().createElement('script');
     script.textContent = 'hacked = 1';
     page().body.append(script);
@@ -357,7 +357,7 @@ TEST(Report, RunsNothingThatItDoesNotBring) {
   EXPECT_THAT(look.console, HasSubstr("Content Security Policy"));
 }
 
-TEST(Report, IsTheSameBytesForTheSameContracts) { EXPECT_EQ(report_of("contracts/shop"), report_of("contracts/shop")); }
+TEST(Report, IsTheSameBytesForTheSameContracts) { EXPECT_EQ(report_of("tests/contracts/shop"), report_of("tests/contracts/shop")); }
 
 }  // namespace
 }  // namespace quadrille

@@ -10,7 +10,7 @@ import {promisify} from 'node:util';
 
 const run = promisify(execFile);
 const participants = ['order', 'payment', 'shipping'];
-const migrations = fileURLToPath(new URL('../../../services/card/migrations', import.meta.url));
+const migrations = fileURLToPath(new URL('../../../migrations/card', import.meta.url));
 
 /** @typedef {{name: string, flags: Record<string, string[]>, variables?: Record<string, string>}} Program flags are by participant */
 /** @typedef {{participant: string, name: string, process?: import('node:child_process').ChildProcess, url?: string}} Instance */

@@ -102,7 +102,7 @@ TEST(ClockSetBack, DuringAnOutageStopsNoReaderOfAStream) {
 dev::System::Options order_a_day_ahead(const std::filesystem::path& clock) {
   std::ofstream(clock) << std::string(sizeof(std::int64_t), '\0');
   set_ahead(clock, 24h);
-  auto services = dev::shop_services(binaries());
+  auto services = shop::shop_services(binaries());
   std::erase_if(services, [](const auto& spec) { return spec.participant != "order"; });
   services.front().environment = skewed_by(clock);
   return support::on_shared_server({.folder = clock.parent_path(), .services = std::move(services)});

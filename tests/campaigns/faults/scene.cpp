@@ -36,7 +36,7 @@ Scene::Scene(const Options& options) : folder_(options.folder) {
 }
 
 std::vector<dev::ServiceSpec> Scene::services() const {
-  auto specs = dev::shop_services(binaries());
+  auto specs = shop::shop_services(binaries());
   specs.push_back({"bookkeeper", binaries() / "bookkeeper", {}});
   for (auto& spec : specs)
     spec.environment = {{"QUADRILLE_LOG_LEVEL", "warn"},

@@ -134,10 +134,10 @@ TEST_F(ComposeFiles, LetEveryProgramHaveNoMoreThanItNeedsAndSayWhenItIsReady) {
 }
 
 TEST_F(ComposeFiles, HaveWhatIsDerivedFromTheContracts) {
-  const auto derived = tool({"export", "services/card", "--format", "alert-rules"});
+  const auto derived = tool({"export", "contracts/card", "--format", "alert-rules"});
   EXPECT_EQ(derived.exit_code, 0) << derived.output;
   EXPECT_EQ(content(compose("prometheus/objectives.yml")), derived.output)
-      << "quadrille export services/card --format alert-rules -o compose/prometheus/objectives.yml";
+      << "quadrille export contracts/card --format alert-rules -o compose/prometheus/objectives.yml";
   for (const auto* name : {"nats-1", "nats-2", "nats-3"}) {
     const auto& server = services()[name];
     EXPECT_EQ(server["depends_on"]["permissions"]["condition"], "service_completed_successfully") << name;

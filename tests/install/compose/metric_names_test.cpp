@@ -72,7 +72,7 @@ class MetricNames : public ::testing::Test {
 
   embedded::TemporaryFolder folder_;
   dev::System system_{
-      support::on_shared_server({.folder = folder_.path(), .services = dev::shop_services(binaries())})};
+      support::on_shared_server({.folder = folder_.path(), .services = shop::shop_services(binaries())})};
   shop::Opening opening_ = shop::usual_opening();
 };
 

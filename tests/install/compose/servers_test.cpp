@@ -54,7 +54,7 @@ class ComposeServers : public ::testing::Test {
   /// Runs the command of the service `permissions`, with local paths in place of the container's.
   void write_permissions() {
     const std::map<std::string, std::string> paths{
-        {"quadrille", binaries() / "quadrille"}, {"/srv/cardshop/contracts", root() / "services/card"}, {"/etc", folder_.path()}};
+        {"quadrille", binaries() / "quadrille"}, {"/srv/cardshop/contracts", root() / "contracts/card"}, {"/etc", folder_.path()}};
     auto command = nlohmann::json::parse(yaml_to_json(compose("compose.yaml")))["services"]["permissions"]["command"]
                        .get<std::vector<std::string>>();
     for (auto& word : command)
@@ -134,8 +134,8 @@ class ComposeServers : public ::testing::Test {
                 {"SECRET_ENVIRONMENT", (secrets() / "prepare.environment").string()},
                 {"POSTGRES_HOST", loopback(postgres_port_)},
                 {"QUADRILLE_REPLICAS", "3"},
-                {"CONTRACTS", (root() / "services/card").string()},
-                {"QUADRILLE_MIGRATIONS", (root() / "services/card/migrations").string()},
+                {"CONTRACTS", (root() / "contracts/card").string()},
+                {"QUADRILLE_MIGRATIONS", (root() / "migrations/card").string()},
                 {"SECRETS", secrets().string()}});
   }
   /// Where it serves.

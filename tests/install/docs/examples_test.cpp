@@ -26,7 +26,7 @@ using quadrille::testing::SagaState;
 using quadrille::testing::Scenario;
 
 TEST(ManualExamples, HaveNoFinding) {
-  const auto answer = quadrille::docs::shell("for file in services/patterns/*.proto; do quadrille check $file; done");
+  const auto answer = quadrille::docs::shell("for file in contracts/patterns/*.proto; do quadrille check $file; done");
   EXPECT_EQ(answer.exit_code, 0);
   EXPECT_THAT(answer.output, testing::Not(testing::ContainsRegex("(warning|error) QDR")));
 }

@@ -55,7 +55,7 @@ Answer shell(const std::string& script, const std::map<std::string, std::string>
 std::set<fs::path> markdown_files() {
   std::set<fs::path> files;
   for (const auto* name : {"README.md", "CHANGELOG.md", ".github/CONTRIBUTING.md", "compose/README.md",
-                           "contracts/README.md", "framework/compat/shop/README.md",
+                           "contracts/README.md", "tests/support/shop/README.md",
                            "services/README.md", "tests/compatibility/README.md", "tests/install/docs/evidence.md"})
     files.insert(root() / name);
   for (const auto& entry : fs::recursive_directory_iterator(pages()))

@@ -57,7 +57,8 @@ TEST_F(FirstUse, CardTemplateIsACopyWithItsProviderInTheContainers) {
   const auto output = bash(R"sh(
     quadrille new project bakery --template card && cd bakery
     quadrille check --strict contracts
-    for file in services/*pp contracts/*.proto; do cmp $file $SOURCE/services/card/${file#*/}; done
+    for file in services/*pp contracts/*.proto; do cmp $file $SOURCE/${file/\//\/card/}; done
+    diff -r -x README.md -x .gitkeep migrations $SOURCE/migrations/card
     diff -r local_providers $SOURCE/services/card/local_providers
     grep -x '## The card example' README.md
     cp compose/compose.yaml ..

@@ -2,12 +2,12 @@
 
 #include "payment/payment_service.hpp"
 #include "quadrille/provider.hpp"
-#include "webshop/payment/v1/payment.quadrille.hpp"
+#include "webshop/payment/v1/payment.steps.hpp"
 
 namespace webshop::payment {
 
 /// The example's payment participant with a card provider, in the older form that refunds the standing calls.
-struct CardService final : v1::PaymentSteps<Payment>::WithRules {
+struct CardService final : v1::steps::PaymentWith<Payment> {
   quadrille::Provider bank{"bank"};
 
   v1::ChargeOutcome charge(const order::v1::OrderPlaced& order, Step& step) override {

@@ -19,7 +19,7 @@ using quadrille::testing::message;
 using quadrille::testing::Scenario;
 
 struct SalesTable : testing::Test {
-  SalesTable() { std::filesystem::current_path(quadrille::root() / "services/patterns/webshop"); }
+  SalesTable() { std::filesystem::current_path(quadrille::root()); }
 };
 
 template <class Exception = std::runtime_error>
@@ -28,14 +28,14 @@ auto fails_with(const std::string& text) {
 }
 
 TEST_F(SalesTable, GetsOneRowPerCharge) {
-  Database database("migrations/office");
+  Database database("migrations/patterns/office");
   Scenario<OfficeService> scenario(database.store());
   scenario.when(message<PaymentCharged>("order_id: '1' cents: 300")).then();
   EXPECT_EQ(database.sql("SELECT cents FROM sales"), std::vector<quadrille::Step::Row>{{"300"}});
 }
 
 TEST_F(SalesTable, NeedsItsGrant) {
-  Database database("migrations/office");
+  Database database("migrations/patterns/office");
   database.sql("REVOKE INSERT ON sales FROM quadrille_service");
   Scenario<OfficeService> scenario(database.store());
   EXPECT_THAT([&] { scenario.when(message<PaymentCharged>("order_id: '1'")); }, fails_with("permission denied"));
@@ -43,7 +43,7 @@ TEST_F(SalesTable, NeedsItsGrant) {
 
 TEST_F(SalesTable, EachDatabaseHasItsOwnRowsEventsAndResources) {
   for (int round = 0; round < 2; ++round) {
-    Database database("migrations/office");
+    Database database("migrations/patterns/office");
     database.sql("INSERT INTO sales VALUES ('1', 1)");
     Scenario<OfficeService> scenario(database.store());
     scenario.resource("stamps", 3)
@@ -70,8 +70,7 @@ using namespace quadrille::testing;
 
 template <class Board>
 void explore_board() {
-  std::filesystem::current_path(quadrille::root() / "services/patterns");
-  Database database("migrations/board");
+  Database database(quadrille::root() / "migrations/patterns/board");
   const auto story = [&](Choreography& system) {
     system.add<steps::Orders>().add<steps::Warehouse>().add<Board>();
     system.tables("board", database.store());
@@ -110,7 +109,7 @@ TEST(ReadModel, TimestampsKeepTheirValueInEveryZone) {
         }
     }
   };
-  Database database(quadrille::root() / "services/patterns/migrations/board");
+  Database database(quadrille::root() / "migrations/patterns/board");
   Scenario<Clock>(database.store()).when(message<Placed>("order_id: '1'"));
 }
 
@@ -120,7 +119,7 @@ void in_a_step(const std::function<void(quadrille::Step&)>& use) {
     void note_placed(const Placed&, Step& step) override { function(step); }
     std::function<void(Step&)> function;
   };
-  Database database(quadrille::root() / "services/patterns/migrations/board");
+  Database database(quadrille::root() / "migrations/patterns/board");
   Scenario<User> scenario(database.store());
   scenario.service().function = use;
   scenario.when(message<Placed>("order_id: '1'"));

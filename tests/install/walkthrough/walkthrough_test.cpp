@@ -32,7 +32,7 @@ class Walkthrough : public ::testing::Test {
   static std::vector<std::string> commands() {
     return {
         R"sh($BIN/quadrille debug o-0 --file traffic.ndjson --program $BIN/shop-payment-double-void
-$BIN/quadrille case export --saga o-0 --file traffic.ndjson --contracts $ROOT/contracts/shop --output double.case
+$BIN/quadrille case export --saga o-0 --file traffic.ndjson --contracts $ROOT/tests/contracts/shop --output double.case
 $BIN/quadrille case show double.case)sh",
         R"sh(printf 'break Void\ncontinue\nwhy\n' | $BIN/quadrille replay --case double.case --step --participant payment=$BIN/shop-payment-double-void)sh",
         R"sh($BIN/quadrille case run double.case --participant payment=$BIN/shop-payment-double-void)sh",

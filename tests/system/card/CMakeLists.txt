@@ -1,4 +1,4 @@
-# The card example's own tests, in the folder that has its migrations. They are a program of their own, because
+# The card example's own tests, in a folder that has its migrations. They are a program of their own, because
 # unit_test has another contract with the package `card`.
 set(card ${PROJECT_SOURCE_DIR}/services/card)
 quadrille_program(card_test SOURCES ${card}/steps_test.cpp DEPS card_contracts quadrille::provider quadrille::testing_postgres GTest::gtest_main)
@@ -11,7 +11,8 @@ quadrille_tests(card_deployment_tests IN system_test
   SOURCES deployment_test.cpp history_test.cpp
   DEPS quadrille::embedded quadrille::postgres quadrille::test_support QuadrilleDep::httplib QuadrilleDep::pq nlohmann_json::nlohmann_json)
 
-add_test(NAME CardExample.PassesItsOwnTests COMMAND card_test WORKING_DIRECTORY ${card})
+file(CREATE_LINK ${PROJECT_SOURCE_DIR}/migrations/card ${CMAKE_CURRENT_BINARY_DIR}/migrations SYMBOLIC)
+add_test(NAME CardExample.PassesItsOwnTests COMMAND card_test)
 add_test(NAME CardExample.IsShort COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/is_short)
 add_test(NAME CardExample.RunsAsAProjectAndLosesNoRefund COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/card_saga ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 add_test(NAME Reruns.AgreeWithLiveSagasInEveryMode COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/reruns ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})

@@ -23,7 +23,7 @@ class LiveShop : public InputFiles {
   static std::string program(const std::string& name) { return binaries() / ("shop-" + name); }
 
   void start(const Environment& environment = {}) {
-    auto services = dev::shop_services(binaries());
+    auto services = shop::shop_services(binaries());
     for (auto& service : services) {
       service.environment.insert(environment.begin(), environment.end());
       if (service.participant == "payment") service.program = program("mutant");

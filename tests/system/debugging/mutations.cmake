@@ -2,7 +2,7 @@
 # If a pattern no longer matches the shop's source, Verdicts.ReportEveryPlantedChange fails with the mutation's name.
 set(mutated_services order payment inventory shipping)
 foreach(service ${mutated_services})
-  set(source ${PROJECT_SOURCE_DIR}/framework/compat/shop/${service}/${service}_service.cpp)
+  set(source ${PROJECT_SOURCE_DIR}/tests/support/shop/${service}/${service}_service.cpp)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${source})
   file(READ ${source} text_${service})
 endforeach()

@@ -26,7 +26,7 @@ class Formats : public ::testing::TestWithParam<std::string> {
     return file;
   }
   std::vector<std::string> views() const {
-    return {"saga", "services", contracts() == "contracts/shop" ? "event:StockReserved" : "event:STRICT:3"};
+    return {"saga", "services", contracts() == "tests/contracts/shop" ? "event:StockReserved" : "event:STRICT:3"};
   }
 
   embedded::TemporaryFolder folder_;
@@ -68,7 +68,7 @@ TEST_P(Formats, SarifAndJsonKeepTheirSchemas) {
 }
 
 TEST_P(Formats, AsyncApiKeepsItsSchema) {
-  const auto participant = contracts() == "contracts/shop" ? "payment" : "grüße\"<x&;#'";
+  const auto participant = contracts() == "tests/contracts/shop" ? "payment" : "grüße\"<x&;#'";
   EXPECT_EQ(
       complaints("asyncapi", {write("a.json", {"export", contracts(), "--format", "asyncapi", "--of", participant})}),
       "");
@@ -104,9 +104,9 @@ TEST_P(Formats, PlantUmlAcceptsTheScenarios) {
   EXPECT_EQ(answer.exit_code, 0) << answer.output;
 }
 
-INSTANTIATE_TEST_SUITE_P(Of, Formats, ::testing::Values("contracts/shop", "tests/unit/checker/hostile"),
+INSTANTIATE_TEST_SUITE_P(Of, Formats, ::testing::Values("tests/contracts/shop", "tests/unit/checker/hostile"),
                          [](const auto& contracts) {
-                           return std::string(contracts.param == "contracts/shop" ? "TheShop" : "HostileNames");
+                           return std::string(contracts.param == "tests/contracts/shop" ? "TheShop" : "HostileNames");
                          });
 
 }  // namespace

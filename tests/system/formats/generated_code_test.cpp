@@ -19,7 +19,7 @@ TEST_F(GeneratedCode, CompilesForProto2WithoutAPackageAndWithKeywordNames) {
                           {"CupServed", "union"},
                           {"spoons", "class"}}),
                 0);
-  const auto source = write("use.cpp", "#include \"tea/kitchen.quadrille.hpp\"\n");
+  const auto source = write("use.cpp", "#include \"tea/kitchen.steps.hpp\"\n");
   expect_answer(run({"sh", "-c", R"($CXX $CXXFLAGS -fsyntax-only -I "$0" -I framework/include "$1")", at(""), source},
                     project_toolchain()),
                 0);

@@ -183,7 +183,7 @@ TEST_F(MessageList, OtherCommandsSayThatThereIsNoSystem) {
                                                             {"replay", "1", "--step"},
                                                             {"debug", "1"},
                                                             {"parked", "list"},
-                                                            {"conform", "contracts/shop"},
+                                                            {"conform", "tests/contracts/shop"},
                                                             {"archive", "create", at("a.qarc")}}) {
     command.insert(command.end(), {"--nats-url", url()});
     expect_answer(tool(command), 2, {"has no Quadrille system"});

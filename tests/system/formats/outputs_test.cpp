@@ -80,7 +80,7 @@ TEST_F(Outputs, EveryPictureParsesInTheFormatOfItsExtension) {
        Replacements{{".svg", "xml"}, {".graphml", "xml"}, {".mmd", "mermaid"}, {".dot", "dot"}}) {
     auto& files = pictures[reader];
     for (const auto* view : {"saga", "services", "event:StockReserved"})
-      expect_answer(tool({"graph", "contracts/shop", "--view", view, "-o", files.emplace_back(at(view + extension))}),
+      expect_answer(tool({"graph", "tests/contracts/shop", "--view", view, "-o", files.emplace_back(at(view + extension))}),
                     0);
     expect_answer(
         tool({"graph", contracts, "--view", "finding:QDR178", "-o", files.emplace_back(at("finding" + extension))}), 0);
@@ -99,9 +99,9 @@ TEST_F(Outputs, ParticipantPrintsOpenApiWithoutServers) {
 }
 
 TEST_F(Outputs, FormatFlagOverridesTheExtension) {
-  expect_answer(tool({"graph", "contracts/shop", "--format", "dot", "-o", at("a.svg")}), 0);
+  expect_answer(tool({"graph", "tests/contracts/shop", "--format", "dot", "-o", at("a.svg")}), 0);
   EXPECT_THAT(content(at("a.svg")), HasSubstr("digraph"));
-  expect_answer(tool({"graph", "contracts/shop", "-o", at("a.jpg")}), 2, {".png"});
+  expect_answer(tool({"graph", "tests/contracts/shop", "-o", at("a.jpg")}), 2, {".png"});
 }
 
 TEST_F(Outputs, AsyncApiConnectionsAgreeWithTheReferenceParserOnGeneratedSystems) {
@@ -111,7 +111,7 @@ TEST_F(Outputs, AsyncApiConnectionsAgreeWithTheReferenceParserOnGeneratedSystems
 
 TEST_F(Outputs, ServiceGraphAndSwimlanesAreWellFormedXml) {
   expect_answer(tool({"graph", "tests/unit/asyncapi/samples", "-o", at("services.svg")}), 0);
-  expect_answer(tool({"graph", "contracts/shop", "--swimlanes", "--hide-timeouts", "-o", at("lanes.svg")}), 0);
+  expect_answer(tool({"graph", "tests/contracts/shop", "--swimlanes", "--hide-timeouts", "-o", at("lanes.svg")}), 0);
   EXPECT_EQ(complaints("xml", {at("services.svg"), at("lanes.svg")}), "");
 }
 

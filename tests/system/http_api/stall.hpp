@@ -6,7 +6,7 @@
 #include "quadrille/testing/message.hpp"
 #include "runtime/outbox/polling_source.hpp"
 #include "runtime/service/service.hpp"
-#include "stall.quadrille.hpp"
+#include "stall.steps.hpp"
 #include "stall.steps.hpp"
 #include "support/temporary_database.hpp"
 
@@ -91,7 +91,7 @@ class Stall : public ::testing::Test, public quadrille::runtime::Stopper {
   int port_ = 0;
   quadrille::Edge edge_;
   Counter counter_;
-  Refusing<CounterSteps<>::WithRules> older_counter_;
+  Refusing<steps::Counter> older_counter_;
   std::optional<quadrille::runtime::Part> part_;
   quadrille::SystemClock clock_;
   quadrille::memory::MemoryBroker broker_;

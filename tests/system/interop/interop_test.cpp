@@ -21,10 +21,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-fs::path contracts() { return root() / "contracts"; }
+fs::path contracts() { return root() / "tests/contracts"; }
 
 std::vector<dev::ServiceSpec> services() {
-  auto specs = dev::shop_services(binaries());
+  auto specs = shop::shop_services(binaries());
   for (auto& spec : specs)
     if (spec.participant == "shipping")
       spec = {"shipping", node_package("system/interop") / "shipping.mjs", {{"CONTRACTS", contracts().string()}}, true};

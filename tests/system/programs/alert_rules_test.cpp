@@ -30,7 +30,7 @@ class AlertRules : public ::testing::Test {
   fs::path rules() {
     const auto file = folder_.path() / "rules.yml";
     const auto tool = binaries() / "quadrille";
-    EXPECT_EQ(run({tool.string(), "export", "contracts/shop", "--format", "alert-rules", "-o", file.string()},
+    EXPECT_EQ(run({tool.string(), "export", "tests/contracts/shop", "--format", "alert-rules", "-o", file.string()},
                   folder_.path() / "export.log"),
               0);
     return file;

@@ -36,8 +36,8 @@ class ControlPlane : public ::testing::Test {
   };
 
   static dev::System::Options options(const fs::path& folder) {
-    const checker::Contracts contracts({root() / "contracts" / "shop"}, {});
-    dev::System::Options options{.folder = folder, .services = dev::shop_services(binaries())};
+    const checker::Contracts contracts({root() / "tests/contracts/shop"}, {});
+    dev::System::Options options{.folder = folder, .services = shop::shop_services(binaries())};
     options.nats_config = deploy::nats_permissions(contracts.reading().model);
     for (const auto* user : {"deployer", "operator", "tracker", "order", "payment", "inventory", "shipping"}) {
       options.nats_passwords[user] = std::string("pw-of-") + user;
@@ -86,7 +86,7 @@ class ControlPlane : public ::testing::Test {
     return acts;
   }
   void SetUp() override {
-    const auto deployed = tool("deployer", {"deploy", (root() / "contracts" / "shop").string()});
+    const auto deployed = tool("deployer", {"deploy", (root() / "tests/contracts/shop").string()});
     ASSERT_EQ(deployed.exit_code, 0) << deployed.output;
     shop::open_shop(system_, opening_);
     system_.start_all();

@@ -126,16 +126,16 @@ TEST_F(Dev, TellsWhatRunsWhatHappenedAndWhatMayBeDeployed) {
   // The traffic is what was declared.
   EXPECT_TRUE(embedded::await(
       [&] {
-        return ask({"conform", "contracts/shop", "--nats-url", nats}).second.find("1 completed") != std::string::npos;
+        return ask({"conform", "tests/contracts/shop", "--nats-url", nats}).second.find("1 completed") != std::string::npos;
       },
       std::chrono::seconds(20)));
-  const auto conform = ask({"conform", "contracts/shop", "--nats-url", nats});
+  const auto conform = ask({"conform", "tests/contracts/shop", "--nats-url", nats});
   EXPECT_EQ(conform.first, 0) << conform.second;
   EXPECT_NE(conform.second.find("fitness 1.000"), std::string::npos) << conform.second;
   // The same again may be deployed; so may what takes a step away where no saga in flight waits, and that is said.
-  EXPECT_EQ(ask({"can-deploy", "contracts/shop", "--deployed", nats}).first, 0);
+  EXPECT_EQ(ask({"can-deploy", "tests/contracts/shop", "--deployed", nats}).first, 0);
   fs::create_directories(folder_.path() / "next");
-  fs::copy(root() / "contracts" / "shop", folder_.path() / "next" / "shop", fs::copy_options::recursive);
+  fs::copy(root() / "tests/contracts/shop", folder_.path() / "next" / "shop", fs::copy_options::recursive);
   const auto file = folder_.path() / "next" / "shop" / "shipping" / "v1" / "shipping.proto";
   std::stringstream text;
   text << std::ifstream(file).rdbuf();
@@ -172,9 +172,9 @@ TEST_F(Dev, StartsAClusterWhereTheDeployedStreamsCanHaveThreeReplicas) {
   ASSERT_TRUE(await("Ctrl-C stops everything")) << output();
   const auto nats = find("NATS +([^\n]+)");
   EXPECT_EQ(std::ranges::count(nats, ','), 2) << nats;
-  const auto deployed = ask({"deploy", "contracts/shop", "--nats-url", nats, "--replicas", "3"});
+  const auto deployed = ask({"deploy", "tests/contracts/shop", "--nats-url", nats, "--replicas", "3"});
   EXPECT_EQ(deployed.first, 0) << deployed.second;
-  const auto differs = ask({"deploy", "contracts/shop", "--nats-url", nats});
+  const auto differs = ask({"deploy", "tests/contracts/shop", "--nats-url", nats});
   EXPECT_NE(differs.first, 0);
   EXPECT_NE(differs.second.find("num_replicas: wanted 1, found 3"), std::string::npos) << differs.second;
   EXPECT_EQ(process.stop(std::chrono::seconds(60), SIGINT), 0) << output();

@@ -27,7 +27,7 @@ namespace fs = std::filesystem;
 class Operations : public ::testing::Test {
  protected:
   static std::vector<dev::ServiceSpec> services() {
-    auto specs = dev::shop_services(binaries());
+    auto specs = shop::shop_services(binaries());
     for (auto& spec : specs) {
       spec.environment["QUADRILLE_MAX_ATTEMPTS"] = "3";
       spec.environment["QUADRILLE_FIRST_RETRY"] = "20ms";
@@ -111,7 +111,7 @@ TEST_F(Operations, RetryWhatIsStuckOnceItIsMended) {
   for (const auto& part :
        {std::string("MESSAGE"), id, std::string("Authorize"), std::string("the card network is away")})
     EXPECT_NE(table.find(part), std::string::npos) << part << " in\n" << table;
-  const auto shown = parked({"show", "--message", id, "--contracts", root() / "contracts/shop"});
+  const auto shown = parked({"show", "--message", id, "--contracts", root() / "tests/contracts/shop"});
   ASSERT_EQ(shown.exit_code, 0) << shown.output;
   EXPECT_EQ(nlohmann::json::parse(shown.output)["payload"]["order_id"], first["key"]);
   ASSERT_TRUE(embedded::await([&] { return said().size() == 2; }, std::chrono::seconds(30)));
@@ -283,7 +283,7 @@ TEST_F(Operations, ScrapeAServiceWithoutAnEdgeOnAPortOfItsOwn) {
 /// nats.c never connects again after a login that was refused twice, nor after an error that it does not know.
 TEST(NatsClosedAllConnections, AndEverybodyIsBackOnceItTakesOthers) {
   const embedded::TemporaryFolder folder;
-  auto services = dev::shop_services(binaries());
+  auto services = shop::shop_services(binaries());
   services.push_back(dev::tracker_service(binaries(), folder.path()));
   dev::System system(support::on_shared_server({.folder = folder.path(), .services = services}));
   const auto opening = shop::usual_opening();

@@ -174,7 +174,7 @@ void Replay::exports_a_saga_from_nats_by_the_registry_and_runs_it() {
 
 void Replay::exports_from_an_event_store_what_its_participant_recorded() {
   const auto exported = run({"case", "export", "--saga", saga(3), "--database-url", recorded_->database(),
-                             "--contracts", (root() / "contracts/shop").string(), "-o", "a.case"});
+                             "--contracts", (root() / "tests/contracts/shop").string(), "-o", "a.case"});
   EXPECT_EQ(exported.exit_code, 0) << exported.output;
   EXPECT_TRUE(has(exported.output, "a.case: 2 events")) << exported.output;
   const auto shown = run({"case", "show", "a.case"});

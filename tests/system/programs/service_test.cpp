@@ -80,7 +80,7 @@ class ShopProgram : public ::testing::Test {
 
   embedded::TemporaryFolder folder_;
   dev::System system_{
-      support::on_shared_server({.folder = folder_.path(), .services = dev::shop_services(binaries())})};
+      support::on_shared_server({.folder = folder_.path(), .services = shop::shop_services(binaries())})};
   shop::Opening opening_ = shop::usual_opening();
 };
 
@@ -311,7 +311,7 @@ TEST_F(ShopProgram, IsReplayedByTheTool) {
                               "OrderPlaced order@1", "DELTA"});
   const auto stream = run_built("quadrille",
                                 {"replay", "--stream", "order-" + load.orders().front().id, "--contracts",
-                                 root() / "contracts" / "shop", "--nats-url", system_.nats().url()},
+                                 root() / "tests/contracts/shop", "--nats-url", system_.nats().url()},
                                 {});
   EXPECT_EQ(stream.exit_code, 0) << stream.output;
   expect_in(stream.output, {"version 1  OrderPlaced", "+ customer_id: \"" + load.orders().front().customer + "\"",
@@ -326,7 +326,7 @@ class MutedPayment : public ::testing::Test {
  protected:
   embedded::TemporaryFolder folder_;
   dev::System system_{support::on_shared_server(
-      {.folder = folder_.path(), .services = dev::shop_services(binaries()), .nats_config = R"(
+      {.folder = folder_.path(), .services = shop::shop_services(binaries()), .nats_config = R"(
     authorization { users: [ { user: "all", password: "a" }, { user: "muted", password: "m", permissions: { publish: { deny: ["evt.*.payment.>"] } } } ] }
     no_auth_user: "all")"})};
 };

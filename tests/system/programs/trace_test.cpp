@@ -24,7 +24,7 @@ const std::string customers_span = "b7ad6b7169203331";
 class Trace : public ::testing::Test {
  protected:
   static std::vector<dev::ServiceSpec> services() {
-    auto specs = dev::shop_services(binaries());
+    auto specs = shop::shop_services(binaries());
     for (auto& spec : specs) {
       spec.environment["QUADRILLE_LOG_LEVEL"] = "debug";
       spec.environment["QUADRILLE_LOG_FORMAT"] = "json";

@@ -1,13 +1,14 @@
 # The short form, and the same steps built against the files that `quadrille expand` writes.
 set(short ${PROJECT_SOURCE_DIR}/services/purchase)
+set(contract ${PROJECT_SOURCE_DIR}/contracts/purchase/purchase.proto)
 set(expanded ${CMAKE_CURRENT_BINARY_DIR}/expanded)
 set(pieces order order_events payment payment_events shipping shipping_events)
 list(TRANSFORM pieces REPLACE ".+" "${expanded}/purchase/\\0.proto")
 set(views ${expanded}/purchase/other_types.proto)
 add_custom_command(OUTPUT ${pieces} ${views}
   COMMAND ${CMAKE_COMMAND} -E rm -rf ${expanded}
-  COMMAND quadrille expand ${short} --folder ${expanded}
-  DEPENDS ${short}/purchase.proto quadrille
+  COMMAND quadrille expand ${contract} --folder ${expanded}
+  DEPENDS ${contract} quadrille
   VERBATIM)
 quadrille_messages(split_views PROTOS ${views} IMPORT_DIR ${expanded} DEPS quadrille::api)
 quadrille_contract(split_contract PROTOS ${pieces} IMPORT_DIR ${expanded} DEPS split_views)
@@ -22,7 +23,6 @@ file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/split/purchase.steps.hpp CONTE
 ]])
 target_include_directories(purchase-split PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/split)
 
-quadrille_tests(purchase_tests IN system_test SOURCES older_refund_test.cpp DEPS purchase_contract quadrille::testing_postgres)
 add_dependencies(system_test purchase purchase-split)
 
 add_test(NAME ShortForm.RunsAloneAndAgainstTheLongForm COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/both_forms ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
@@ -41,7 +41,7 @@ set_tests_properties(Dev.RestartsRebuiltAndCrashedParticipants PROPERTIES LABELS
 function(purchase_variant name)
   set(folder ${CMAKE_CURRENT_BINARY_DIR}/${name})
   set(files purchase.proto steps.hpp main.cpp)
-  list(TRANSFORM files PREPEND ${short}/ OUTPUT_VARIABLE sources)
+  set(sources ${contract} ${short}/steps.hpp ${short}/main.cpp)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sources} ${ARGN})
   file(REMOVE_RECURSE ${folder}/edited)
   file(COPY ${sources} DESTINATION ${folder}/edited)

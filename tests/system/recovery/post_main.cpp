@@ -26,7 +26,7 @@ void wait_while_slow() {
     std::this_thread::sleep_for(std::chrono::milliseconds(50));
 }
 
-void call_provider(const std::string& name, const std::string& email, Step& step) {
+void call_provider(const std::string& name, Step& step, const std::string& email) {
   const std::filesystem::path folder = std::getenv("POST_FOLDER");
   if (std::filesystem::exists(folder / (name + " " + step.key())))
     throw quadrille::Error(quadrille::Disposition::park, "cannot reach " + email);

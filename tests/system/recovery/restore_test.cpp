@@ -182,7 +182,7 @@ TEST_F(RestoredDatabase, RunningInstanceStopsWhenAFailoverLosesCommits) {
 
 TEST_F(RestoredDatabase, ShopGetsItsHoldsAndBalancesBack) {
   system_ = std::make_unique<dev::System>(
-      support::on_shared_server({.folder = folder_.path(), .services = dev::shop_services(binaries())}));
+      support::on_shared_server({.folder = folder_.path(), .services = shop::shop_services(binaries())}));
   const shop::Opening opening{{{"ada", 1'000'000}, {"grace", 1'000'000}, {"ike", 1}},
                               {{"clock", 1'000}, {"telescope", 2}}};
   shop::open_shop(*system_, opening);
@@ -214,7 +214,7 @@ TEST_F(RestoredDatabase, ShopGetsItsHoldsAndBalancesBack) {
   load.place(5);
   Answer answer;
   EXPECT_TRUE(in_time([&] {
-    answer = support::recover(*system_, "contracts/shop",
+    answer = support::recover(*system_, "tests/contracts/shop",
                               {"--apply", "--program", "payment=" + (binaries() / "shop-payment").string()});
     return answer.exit_code < 2;
   }));

@@ -9,7 +9,7 @@ quadrille_tests(sagas_tests IN system_test
 quadrille_checkout_variant(hasty_checkout
   "seconds: 900" "seconds: 4"
   "kind: (PIVOT|RETRIABLE|COMPENSATION) }" "kind: \\1, timeout: { after: { nanos: 300000000 } }, patience: { nanos: 1000000 } }")
-quadrille_program(hasty-checkout SOURCES ${PROJECT_SOURCE_DIR}/framework/compat/shop/orchestrated/checkout_main.cpp DEPS quadrille::hasty_checkout quadrille::framework)
+quadrille_program(hasty-checkout SOURCES ${PROJECT_SOURCE_DIR}/tests/support/shop/orchestrated/checkout_main.cpp DEPS quadrille::hasty_checkout quadrille::framework)
 
 quadrille_tests(conducted_tests IN system_test
   SOURCES orchestrated_choreography_test.cpp conducted_patience_test.cpp

@@ -142,7 +142,7 @@ class ConductedFixture : public ::testing::Test {
 
  private:
   [[nodiscard]] std::vector<quadrille::dev::ServiceSpec> services(const Variant& variant) const {
-    auto specs = quadrille::dev::orchestrated_services(quadrille::binaries());
+    auto specs = quadrille::shop::orchestrated_services(quadrille::binaries());
     specs.front().program = quadrille::binaries() / variant.conductor;
     for (auto& spec : specs)
       spec.environment = {{"QUADRILLE_LOG_LEVEL", "warn"},

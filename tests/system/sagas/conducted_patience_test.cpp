@@ -160,7 +160,7 @@ TEST_F(Tools, TellConductedSagasAndRunThemAgain) {
     arguments.insert(arguments.end(), nats.begin(), nats.end());
     return arguments;
   };
-  const auto conform = run(with_nats({"conform", (quadrille::root() / "contracts/orchestrated").string()}));
+  const auto conform = run(with_nats({"conform", (quadrille::root() / "tests/contracts/orchestrated").string()}));
   EXPECT_THAT(conform, HasSubstr("fitness 1.000"));
   EXPECT_THAT(conform, HasSubstr("1 completed"));
   std::string metrics;

@@ -70,7 +70,7 @@ class FaultPoints : public ShopFixture {
 TEST_F(FaultPoints, AreEachReachedAndSurvived) {
   shop::Load load(system_, opening_, test_seed(20261205));
   // Only an instance with several partitions has a surplus.
-  ASSERT_EQ(tool({"deploy", "contracts/shop", "--partitions=16", "--nats-url", system_.nats_url("deployer")}).exit_code,
+  ASSERT_EQ(tool({"deploy", "tests/contracts/shop", "--partitions=16", "--nats-url", system_.nats_url("deployer")}).exit_code,
             0);
   system_.start_all();
   system_.await_all_ready();

@@ -30,8 +30,8 @@ class LeastPrivilege : public ::testing::Test {
     return result;
   }
   static dev::System::Options options(const fs::path& folder) {
-    const checker::Contracts contracts({root() / "contracts" / "shop"}, {});
-    dev::System::Options options{.folder = folder, .services = dev::shop_services(binaries())};
+    const checker::Contracts contracts({root() / "tests/contracts/shop"}, {});
+    dev::System::Options options{.folder = folder, .services = shop::shop_services(binaries())};
     options.nats_config = deploy::nats_permissions(contracts.reading().model);
     options.nats_passwords = passwords();
     for (const auto& [user, password] : passwords())
@@ -41,7 +41,7 @@ class LeastPrivilege : public ::testing::Test {
   }
   int deploy_shop() {
     const auto tool = binaries() / "quadrille";
-    embedded::ChildProcess process({.arguments = {tool.string(), "deploy", (root() / "contracts" / "shop").string()},
+    embedded::ChildProcess process({.arguments = {tool.string(), "deploy", (root() / "tests/contracts/shop").string()},
                                     .environment = {{"QUADRILLE_NATS_URL", system_.nats_url("deployer")}},
                                     .output = folder_.path() / "deploy.log"});
     return process.wait(std::chrono::seconds(30)).value_or(-1);
@@ -88,7 +88,7 @@ TEST_F(LeastPrivilege, IsEnoughForTheShopOnceItIsDeployed) {
   EXPECT_TRUE(shop::await_quiet(system_, 60, std::chrono::seconds(60)));
   for (const auto& violation : shop::audit(system_, opening, load.orders())) ADD_FAILURE() << violation;
 
-  const auto contracts = (root() / "contracts" / "shop").string();
+  const auto contracts = (root() / "tests/contracts/shop").string();
   const auto operators = system_.nats_url("operator");
   for (const std::vector<std::string>& command : {std::vector<std::string>{"conform", contracts},
                                                   {"can-deploy", contracts, "--deployed", operators},
@@ -228,7 +228,7 @@ TEST_F(LeastPrivilege, LetsOperatorsActAndTrackersOnlyRead) {
 TEST_F(LeastPrivilege, IsWhatTheCheckOfARunningServerSays) {
   const auto check = [&](const std::vector<std::string>& more) {
     std::vector<std::string> arguments{(binaries() / "quadrille").string(), "check",
-                                       (root() / "contracts" / "shop").string()};
+                                       (root() / "tests/contracts/shop").string()};
     arguments.insert(arguments.end(), more.begin(), more.end());
     embedded::ChildProcess process({.arguments = arguments, .output = folder_.path() / "check.log"});
     const auto code = process.wait(std::chrono::seconds(60)).value_or(-1);

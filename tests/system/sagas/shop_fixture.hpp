@@ -35,7 +35,7 @@ class ShopFixture : public ::testing::Test {
                                            .nats_servers = variant.nats_servers})) {}
 
   static std::vector<dev::ServiceSpec> services() {
-    auto specs = dev::shop_services(binaries());
+    auto specs = shop::shop_services(binaries());
     for (auto& spec : specs) spec.environment["QUADRILLE_LOG_LEVEL"] = "warn";
     for (auto& spec : specs)
       if (spec.participant == "order") spec.environment["QUADRILLE_TIMEOUT"] = "GiveUp=3s";

@@ -34,8 +34,8 @@ const std::size_t orders = campaign_size(250, 1'000);
 class Incident : public ::testing::Test {
  protected:
   static dev::System::Options options(const fs::path& folder) {
-    const checker::Contracts contracts({(root() / "contracts/shop")}, {});
-    dev::System::Options options{.folder = folder, .services = dev::shop_services(binaries())};
+    const checker::Contracts contracts({(root() / "tests/contracts/shop")}, {});
+    dev::System::Options options{.folder = folder, .services = shop::shop_services(binaries())};
     options.services.push_back(dev::tracker_service(binaries(), folder));
     options.nats_config = deploy::nats_permissions(contracts.reading().model);
     for (const auto* user : {"deployer", "operator", "tracker", "order", "payment", "inventory", "shipping"}) {
@@ -46,7 +46,7 @@ class Incident : public ::testing::Test {
   }
   void SetUp() override {
     embedded::ChildProcess deploy(
-        {.arguments = {(binaries() / "quadrille").string(), "deploy", (root() / "contracts/shop").string()},
+        {.arguments = {(binaries() / "quadrille").string(), "deploy", (root() / "tests/contracts/shop").string()},
          .environment = {{"QUADRILLE_NATS_URL", system_.nats_url("deployer")}},
          .output = folder_.path() / "deploy.log"});
     ASSERT_EQ(deploy.wait(std::chrono::seconds(60)), 0) << embedded::tail(folder_.path() / "deploy.log");

@@ -105,7 +105,7 @@ class TrackerTest : public ::testing::Test {
         "quadrille.holds FOR EACH ROW EXECUTE FUNCTION public.away()");
   }
   static std::vector<dev::ServiceSpec> services(const fs::path& folder) {
-    auto specs = dev::shop_services(binaries());
+    auto specs = shop::shop_services(binaries());
     for (auto& spec : specs) {
       spec.environment["QUADRILLE_MAX_ATTEMPTS"] = "3";
       spec.environment["QUADRILLE_FIRST_RETRY"] = "20ms";

@@ -42,13 +42,13 @@ TEST_F(AsyncApi, DocumentsOfOneTitleAreOneService) {
 
 TEST_F(AsyncApi, ExportOfTheShopHasTheSameServiceGraph) {
   for (const std::string name : {"order", "payment", "inventory", "shipping"})
-    expect_answer(tool({"export", "contracts/shop", "--format", "asyncapi", "--of", name, "-o", at(name + ".json")}),
+    expect_answer(tool({"export", "tests/contracts/shop", "--format", "asyncapi", "--of", name, "-o", at(name + ".json")}),
                   0);
   std::istringstream lines(tool({"graph", at(""), "--format", "dot"}).output);
   std::string between_services;
   for (std::string line; std::getline(lines, line);)
     if (line.find("unknown receiver") == std::string::npos) between_services += line + "\n";
-  EXPECT_EQ(between_services, tool({"graph", "contracts/shop", "--view", "services", "--format", "dot"}).output);
+  EXPECT_EQ(between_services, tool({"graph", "tests/contracts/shop", "--view", "services", "--format", "dot"}).output);
 }
 
 TEST_F(AsyncApi, SingleDocumentShowsItsMessagesAndHasNoSagaView) {
@@ -187,7 +187,7 @@ TEST_F(AsyncApi, ExplainsInvalidAndOversizedInput) {
                     {head + aliases, "expanding aliases"}})
     expect_answer(run_capped({"quadrille", "check", write("a.yaml", text)}), 2, {message});
   expect_answer(run_capped({"quadrille", "check", write_huge("huge.yaml")}), 2, {"4 MiB"});
-  expect_answer(tool({"graph", samples, "contracts/shop"}), 2, {"cannot be mixed"});
+  expect_answer(tool({"graph", samples, "tests/contracts/shop"}), 2, {"cannot be mixed"});
   expect_answer(run({binaries() / "quadrille", "graph", samples, "--format", "svg"}, {{"PATH", at("")}}), 2,
                 {"package graphviz"});
 }

@@ -23,7 +23,7 @@ class CanDeploy : public ::testing::Test {
   fs::path shop(const std::string& name) const {
     const auto copy = folder_.path() / name / "shop";
     fs::create_directories(copy.parent_path());
-    fs::copy(root() / "contracts" / "shop", copy, fs::copy_options::recursive);
+    fs::copy(root() / "tests/contracts/shop", copy, fs::copy_options::recursive);
     return copy;
   }
   static void replace(const fs::path& file, const std::string& old, const std::string& by) {
@@ -65,7 +65,7 @@ TEST_F(CanDeploy, LetsAConsumerGoBeforeWhoWillSayWhatItHears) {
   const auto next = shop("next");
   say_packed(next, false);
   hear_packed(next);
-  const auto answer = ask(next / "shipping", "contracts/shop");
+  const auto answer = ask(next / "shipping", "tests/contracts/shop");
   EXPECT_EQ(answer.exit_code, 0) << answer.output;
   EXPECT_THAT(answer.output, HasSubstr("warning QDR101"));
 }
@@ -91,7 +91,7 @@ TEST_F(CanDeploy, LetsWhoSaysAnEventFallSilentBeforeItsConsumer) {
 TEST_F(CanDeploy, KeepsAnEventThatASagaNeeds) {
   const auto next = shop("next");
   replace(next / "payment/v1/payment.proto", "PaymentCaptured captured = 1;", "quadrille.v1.Nothing captured = 1;");
-  const auto answer = ask(next / "payment", "contracts/shop");
+  const auto answer = ask(next / "payment", "tests/contracts/shop");
   EXPECT_EQ(answer.exit_code, 1) << answer.output;
   EXPECT_THAT(answer.output, HasSubstr("error QDR110"));
 }
@@ -105,7 +105,7 @@ TEST_F(CanDeploy, HoldsNothingAgainstACandidateThatRunsAlready) {
 TEST_F(CanDeploy, TakesAStepAwayWhereNoSagaWaits) {
   const auto next = shop("next");
   replace(next / "shipping/v1/shipping.proto", "rpc Book(", "rpc Post(");
-  EXPECT_EQ(ask(next, "contracts/shop").exit_code, 1) << "nobody knows who waits";
+  EXPECT_EQ(ask(next, "tests/contracts/shop").exit_code, 1) << "nobody knows who waits";
   const auto traffic = folder_.path() / "traffic.ndjson";
   const auto said = [&](const std::string& type, const std::string& source, const std::string& id,
                         const std::string& cause) {
@@ -116,12 +116,12 @@ TEST_F(CanDeploy, TakesAStepAwayWhereNoSagaWaits) {
         << "\n";
   };
   said("order.v1.OrderPlaced", "order", "e1", "");
-  const auto answer = ask(next, "contracts/shop", {"--file", traffic.string()});
+  const auto answer = ask(next, "tests/contracts/shop", {"--file", traffic.string()});
   EXPECT_EQ(answer.exit_code, 0) << answer.output;
   EXPECT_THAT(answer.output,
               HasSubstr("shipping.Book was removed: sagas in flight that reach it hang; no saga in flight"));
   said("payment.v1.PaymentCaptured", "payment", "e2", "e1");
-  const auto refused = ask(next, "contracts/shop", {"--file", traffic.string()});
+  const auto refused = ask(next, "tests/contracts/shop", {"--file", traffic.string()});
   EXPECT_EQ(refused.exit_code, 1) << refused.output;
   EXPECT_THAT(refused.output, HasSubstr("1 sagas in flight wait there"));
 }
@@ -131,18 +131,18 @@ TEST_F(CanDeploy, KeepsATriggerThatIsStillEmittedAlthoughNoSagaWaitsForIt) {
   replace(next / "shipping/v1/shipping.proto", "v1.PaymentCaptured)", "v1.PaymentAuthorized)");
   const auto traffic = folder_.path() / "traffic.ndjson";
   std::ofstream(traffic) << "";
-  const auto answer = ask(next, "contracts/shop", {"--file", traffic.string()});
+  const auto answer = ask(next, "tests/contracts/shop", {"--file", traffic.string()});
   EXPECT_EQ(answer.exit_code, 1) << answer.output;
   EXPECT_THAT(answer.output, HasSubstr("error QDR174: shipping.Book no longer consumes"));
   EXPECT_THAT(answer.output, HasSubstr("PaymentCaptured is still emitted"));
 }
 
 TEST_F(CanDeploy, ComparesOnlyWhatTheCandidateDeclares) {
-  EXPECT_EQ(ask("contracts/shop/payment", "contracts/shop").output,
+  EXPECT_EQ(ask("tests/contracts/shop/payment", "tests/contracts/shop").output,
             "nothing to deploy: no participant changed\nyes: it can be deployed\n");
   const auto next = shop("next");
   replace(next / "order/v1/order.proto", "deadline: { seconds: 86400 }", "deadline: { seconds: 0 }");
-  EXPECT_THAT(ask(next / "order", "contracts/shop").output, HasSubstr("had a deadline of 24 h and has none now"));
+  EXPECT_THAT(ask(next / "order", "tests/contracts/shop").output, HasSubstr("had a deadline of 24 h and has none now"));
 }
 
 }  // namespace

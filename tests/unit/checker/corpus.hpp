@@ -47,9 +47,9 @@ inline const std::vector<Design>& programs() {
       std::istringstream words(names);
       for (std::string name; words >> name;) paths[name] = (root() / folder / name).concat(ending);
     };
-    add("contracts", "", "shop orchestrated examples/bookshop");
-    add("services", "", "card purchase");
-    add("services/patterns", ".proto", "aftersale booking cart holiday invoice lending offer render subscription");
+    add("tests/contracts", "", "shop orchestrated");
+    add("contracts", "", "card examples/bookshop purchase");
+    add("contracts/patterns", ".proto", "aftersale booking cart holiday invoice lending offer render subscription");
     add("tests/support/patterns", "", "basket claim dunning fair gala loan market ride seats tour");
     add("tests/unit/checker", "", "hostile retry");
     add("tests/unit/short", ".proto",

@@ -19,7 +19,7 @@ class Output : public ::testing::Test {
   Output() {
     fs::copy(root() / bookshop_ / "traffic.ndjson", traffic_);
     fs::create_directory(folder_.path() / "root");
-    fs::copy(root() / "contracts/shop", folder_.path() / "root/shop", fs::copy_options::recursive);
+    fs::copy(root() / "tests/contracts/shop", folder_.path() / "root/shop", fs::copy_options::recursive);
   }
   [[nodiscard]] std::string at(const std::string& name) const { return (folder_.path() / name).string(); }
   /// What would replace the file says so and leaves it as it is.

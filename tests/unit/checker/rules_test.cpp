@@ -90,12 +90,12 @@ TEST(RuleBook, ExplainsNothingThatIsNotTested) {
 }
 
 TEST(Check, AcceptsTheShop) {
-  for (const auto& finding : findings_of(root() / "contracts" / "shop"))
+  for (const auto& finding : findings_of(root() / "tests/contracts/shop"))
     EXPECT_EQ(finding.severity, Severity::note) << as_text({finding}, false);
 }
 
 TEST(Check, AcceptsTheConductedShop) {
-  for (const auto& finding : findings_of(root() / "contracts" / "orchestrated"))
+  for (const auto& finding : findings_of(root() / "tests/contracts/orchestrated"))
     EXPECT_EQ(finding.severity, Severity::note) << as_text({finding}, false);
 }
 

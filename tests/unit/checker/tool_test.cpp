@@ -20,7 +20,7 @@ namespace {
 namespace fs = std::filesystem;
 
 TEST(Tool, SaysGoodFaultyAndImpossibleByItsExitCode) {
-  EXPECT_EQ(tool({"check", "contracts/shop"}).exit_code, 0);
+  EXPECT_EQ(tool({"check", "tests/contracts/shop"}).exit_code, 0);
   EXPECT_EQ(tool({"check", "tests/unit/checker/textbook"}).exit_code, 1);
   EXPECT_EQ(tool({"check", build_folder() / "rule-examples/QDR172/faulty"}).exit_code, 0);
   EXPECT_EQ(tool({"check", "--strict", build_folder() / "rule-examples/QDR172/faulty"}).exit_code, 1);
@@ -34,7 +34,7 @@ TEST(Tool, SaysGoodFaultyAndImpossibleByItsExitCode) {
 }
 
 TEST(Tool, NamesTheCommandThatThereIsNot) {
-  EXPECT_EQ(tool({"grpah", "contracts/shop"}).output, "quadrille: no command 'grpah'; try: graph\n");
+  EXPECT_EQ(tool({"grpah", "tests/contracts/shop"}).output, "quadrille: no command 'grpah'; try: graph\n");
   EXPECT_EQ(tool({"saga", "rety"}).output, "quadrille: no command 'rety'; try: retry\n");
   EXPECT_NE(tool({"zebra"}).output.find("try: new check"), std::string::npos);
 }
@@ -51,7 +51,7 @@ TEST(Tool, SaysWhereARecordHoldsNoPayload) {
 
 TEST(Tool, ReadsTheEnvironmentForWhatIsCalledOnly) {
   const std::string quadrille = (binaries() / "quadrille").string();
-  const auto check = run({quadrille, "check", "contracts/shop"},
+  const auto check = run({quadrille, "check", "tests/contracts/shop"},
                          {{"QUADRILLE_TLS_CA", "/nonexistent"}, {"QUADRILLE_REPLICAS", "nine"}});
   EXPECT_EQ(check.exit_code, 0) << check.output;
   for (const auto* command : {"list", "show x", "retry x --why y"}) {
@@ -132,7 +132,7 @@ TEST(Tool, MigratesNothingWhereTheDatabaseIsSilent) {
 }
 
 TEST(Tool, DoesNotCallAFolderGoodThatDeclaresNoParticipant) {
-  const auto answer = tool({"check", "contracts/shop/order/v1/order_events.proto"});
+  const auto answer = tool({"check", "tests/contracts/shop/order/v1/order_events.proto"});
   EXPECT_EQ(answer.exit_code, 2);
   EXPECT_NE(answer.output.find("declares no participant"), std::string::npos) << answer.output;
 }
@@ -197,7 +197,7 @@ TEST(Tool, KnowsNothingAsLongAsContractsCannotBeRead) {
 
 TEST(Tool, TellsAFaultOfAFileOnceThatManyImport) {
   const embedded::TemporaryFolder folder;
-  fs::copy(root() / "contracts" / "shop", folder.path() / "shop", fs::copy_options::recursive);
+  fs::copy(root() / "tests/contracts/shop", folder.path() / "shop", fs::copy_options::recursive);
   std::ofstream(folder.path() / "shop/order/v1/order_events.proto", std::ios::app)
       << "message Odd {\n  int x = 1;\n}\n";
   const auto output = tool({"check", folder.path().string()}).output;
@@ -218,7 +218,7 @@ TEST(Tool, ExplainsARuleByAFaultAndItsRepair) {
 }
 
 TEST(Tool, DerivesPermissionsFromTheContracts) {
-  const auto answer = tool({"export", "contracts/shop", "--format", "nats-permissions"});
+  const auto answer = tool({"export", "tests/contracts/shop", "--format", "nats-permissions"});
   EXPECT_EQ(answer.exit_code, 0) << answer.output;
   for (const auto* part :
        {"user: \"payment\", password: $PAYMENT_PASSWORD", "\"evt.*.payment.>\"", "\"evt.*.supervision.payment.>\"",
@@ -231,14 +231,14 @@ TEST(Tool, DerivesPermissionsFromTheContracts) {
 }
 
 TEST(Tool, TellsOthersThatEventsAreProtobuf) {
-  const auto answer = tool({"export", "contracts/shop", "--format", "asyncapi", "--of", "payment"});
+  const auto answer = tool({"export", "tests/contracts/shop", "--format", "asyncapi", "--of", "payment"});
   EXPECT_NE(answer.output.find("\"contentType\": \"application/protobuf\""), std::string::npos) << answer.output;
   EXPECT_EQ(answer.output.find("application/json"), std::string::npos);
 }
 
 TEST(Tool, SaysHowToGoOnWhenAnImportOrANameIsNotFound) {
   const embedded::TemporaryFolder folder;
-  fs::copy(root() / "contracts" / "shop", folder.path() / "elsewhere", fs::copy_options::recursive);
+  fs::copy(root() / "tests/contracts/shop", folder.path() / "elsewhere", fs::copy_options::recursive);
   const auto lost = tool({"check", (folder.path() / "elsewhere").string()});
   EXPECT_EQ(lost.exit_code, 1);
   EXPECT_NE(lost.output.find("was not found"), std::string::npos) << lost.output;
@@ -261,14 +261,14 @@ TEST(Tool, SaysHowToGoOnWhenAnImportOrANameIsNotFound) {
 }
 
 TEST(Tool, DrawsTheShopTheSameEveryTime) {
-  expect_golden("shop.txt", tool({"graph", "contracts/shop"}).output);
-  expect_golden("shop.dot", tool({"graph", "contracts/shop", "--format", "dot"}).output);
-  expect_golden("shop.mermaid", tool({"graph", "contracts/shop", "--format", "mermaid"}).output);
-  expect_golden("shop-services.dot", tool({"graph", "contracts/shop", "--view", "services", "--format", "dot"}).output);
-  expect_golden("orchestrated.txt", tool({"graph", "contracts/orchestrated"}).output);
+  expect_golden("shop.txt", tool({"graph", "tests/contracts/shop"}).output);
+  expect_golden("shop.dot", tool({"graph", "tests/contracts/shop", "--format", "dot"}).output);
+  expect_golden("shop.mermaid", tool({"graph", "tests/contracts/shop", "--format", "mermaid"}).output);
+  expect_golden("shop-services.dot", tool({"graph", "tests/contracts/shop", "--view", "services", "--format", "dot"}).output);
+  expect_golden("orchestrated.txt", tool({"graph", "tests/contracts/orchestrated"}).output);
   expect_golden(
       "both-services.mermaid",
-      tool({"graph", "contracts/shop", "contracts/orchestrated", "--view", "services", "--format", "mermaid"}).output);
+      tool({"graph", "tests/contracts/shop", "tests/contracts/orchestrated", "--view", "services", "--format", "mermaid"}).output);
 }
 
 TEST(Tool, TellsWaysBackAndListenersBesideOthers) {
@@ -279,7 +279,7 @@ TEST(Tool, TellsWaysBackAndListenersBesideOthers) {
 }
 
 TEST(Tool, LeavesNoHeadingOfAnOutlineEmpty) {
-  for (const auto* contracts : {"tests/unit/checker/textbook", "tests/unit/checker/retry", "contracts/shop/payment"}) {
+  for (const auto* contracts : {"tests/unit/checker/textbook", "tests/unit/checker/retry", "tests/contracts/shop/payment"}) {
     const auto outline = tool({"graph", contracts}).output;
     EXPECT_EQ(outline.find(":\n\n"), std::string::npos) << outline;
     EXPECT_FALSE(outline.ends_with(":\n")) << outline;
@@ -287,7 +287,7 @@ TEST(Tool, LeavesNoHeadingOfAnOutlineEmpty) {
 }
 
 TEST(Tool, DrawsTheParticipantsAFindingIsAbout) {
-  const auto circle = tool({"graph", "contracts/shop", "--view", "finding:QDR142", "--format", "mermaid"});
+  const auto circle = tool({"graph", "tests/contracts/shop", "--view", "finding:QDR142", "--format", "mermaid"});
   EXPECT_EQ(circle.exit_code, 0);
   EXPECT_NE(circle.output.find("|\"PaymentCaptured\"|"), std::string::npos) << circle.output;
   const auto field = tool(
@@ -306,42 +306,42 @@ TEST(Tool, DrawsWhatGraphvizAccepts) {
   const embedded::TemporaryFolder folder;
   const auto source = folder.path() / "shop.dot";
   const auto drawing = folder.path() / "shop.svg";
-  ASSERT_EQ(tool({"graph", "contracts/shop", "--format", "dot", "-o", source.string()}).exit_code, 0);
+  ASSERT_EQ(tool({"graph", "tests/contracts/shop", "--format", "dot", "-o", source.string()}).exit_code, 0);
   embedded::ChildProcess dot({.arguments = {"dot", "-Tsvg", "-o", drawing.string(), source.string()}});
   EXPECT_EQ(dot.wait(std::chrono::seconds(60)).value_or(-1), 0);
   EXPECT_NE(content(drawing).find("PaymentDeclined"), std::string::npos);
 }
 
 TEST(Tool, DrawsSvgWithoutAnyOtherProgram) {
-  const auto answer = tool({"graph", "contracts/shop", "--format", "svg"});
+  const auto answer = tool({"graph", "tests/contracts/shop", "--format", "svg"});
   EXPECT_EQ(answer.exit_code, 0) << answer.output;
   EXPECT_EQ(answer.output.rfind("<svg", 0), 0U);
   EXPECT_NE(answer.output.find(">PaymentDeclined</text>"), std::string::npos);
-  EXPECT_EQ(answer.output, tool({"graph", "contracts/shop", "--format", "svg"}).output);
+  EXPECT_EQ(answer.output, tool({"graph", "tests/contracts/shop", "--format", "svg"}).output);
 }
 
 TEST(Tool, OffersTheViewsThereAre) {
-  EXPECT_EQ(tool({"graph", "contracts/shop", "--view", "saga:chekout"}).output,
+  EXPECT_EQ(tool({"graph", "tests/contracts/shop", "--view", "saga:chekout"}).output,
             "quadrille: --view saga:chekout: no such saga; did you mean 'saga:checkout'?\n");
-  const auto answer = tool({"graph", "contracts/shop", "--view", "return"});
+  const auto answer = tool({"graph", "tests/contracts/shop", "--view", "return"});
   EXPECT_EQ(answer.exit_code, 2);
   EXPECT_EQ(answer.output,
             "quadrille: --view return: choose one of saga:checkout services overview group:NAME service:NAME "
             "event:TYPE upstream:TYPE downstream:TYPE finding:ID cycle:N flow:NAME\n");
-  EXPECT_EQ(tool({"graph", "contracts/shop", "contracts/orchestrated"}).output,
+  EXPECT_EQ(tool({"graph", "tests/contracts/shop", "tests/contracts/orchestrated"}).output,
             "quadrille: 2 sagas are declared; add --view with one of flow:checkout flow:orchestrated_checkout\n");
-  EXPECT_EQ(tool({"graph", "contracts/shop", "--view", "services", "--format", "sequence"}).output,
+  EXPECT_EQ(tool({"graph", "tests/contracts/shop", "--view", "services", "--format", "sequence"}).output,
             "quadrille: --format sequence draws a saga; use dot, mermaid, svg or graphml for --view services\n");
 }
 
 TEST(Tool, WarnsWhereContractsThatADrawingNeedsAreNotGiven) {
-  const auto answer = tool({"graph", "contracts/shop/payment"});
+  const auto answer = tool({"graph", "tests/contracts/shop/payment"});
   EXPECT_EQ(answer.exit_code, 0);
   EXPECT_NE(
       answer.output.find("warning: no participant in these contracts emits OrderPlaced; add the folder of order\n"),
       std::string::npos)
       << answer.output;
-  EXPECT_EQ(tool({"graph", "contracts/shop"}).output.find("warning"), std::string::npos);
+  EXPECT_EQ(tool({"graph", "tests/contracts/shop"}).output.find("warning"), std::string::npos);
 }
 
 TEST(Docs, ThePageOfRulesIsWhatTheToolSays) {

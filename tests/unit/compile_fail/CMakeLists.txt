@@ -14,7 +14,7 @@ set(flags ${project_arguments} -include ${header})
 
 function(must_not_compile name words)
   add_library(compile_fail_${name} OBJECT EXCLUDE_FROM_ALL ${name}.cpp)
-  target_include_directories(compile_fail_${name} PRIVATE ${PROJECT_SOURCE_DIR}/framework/compat/shop)
+  target_include_directories(compile_fail_${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests/support/shop)
   target_link_libraries(compile_fail_${name} PRIVATE quadrille::api purchase_contract shop_contracts)
   set(includes $<TARGET_PROPERTY:compile_fail_${name},INCLUDE_DIRECTORIES>)
   add_test(NAME CompileFail.${name}

@@ -1,7 +1,7 @@
 // The older forms, which give warnings only with QUADRILLE_WARN_DEPRECATED.
-#include "purchase.quadrille.hpp"
+#include "purchase.steps.hpp"
 
-struct Shipping : purchase::ShippingSteps<>::WithRules {
+struct Shipping : purchase::steps::Shipping {
   ShipResult ship(const purchase::PaymentCharged&, Step& step) override {
     step.outside("book", [](const std::string&) {});
     return {};

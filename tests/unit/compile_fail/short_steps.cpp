@@ -1,18 +1,18 @@
 // Mistakes in the short C++ form: an undeclared event, another participant's event, code for a step without a kind,
 // and a missing step.
-#include "purchase.quadrille.hpp"
+#include "purchase.steps.hpp"
 
 namespace purchase {
 
-PaymentSteps<>::ChargeResult undeclared() { return ParcelShipped(); }
+steps::Payment::ChargeResult undeclared() { return ParcelShipped(); }
 
-bool foreign(const PaymentSteps<>::State& state) { return state.has<OrderPlaced>(); }
+bool foreign(const steps::Payment::State& state) { return state.has<OrderPlaced>(); }
 
-struct Order : OrderSteps<>::WithRules {
+struct Order : steps::Order {
   OrderCompleted complete(const ParcelShipped&, Step&) override { return {}; }
 };
 
-struct Shipping : ShippingSteps<>::WithRules {};
+struct Shipping : steps::Shipping {};
 const int incomplete = quadrille::run<Shipping>(0, nullptr);
 
 }  // namespace purchase

@@ -2,9 +2,9 @@
 #include "bounded_pivot.steps.hpp"
 #include "ledger_of_refunds.steps.hpp"
 #include "refund_fans_out.steps.hpp"
-#include "relayed_amount.quadrille.hpp"
 #include "relayed_amount.steps.hpp"
-#include "unfilled_data.quadrille.hpp"
+#include "relayed_amount.steps.hpp"
+#include "unfilled_data.steps.hpp"
 #include "unfilled_data.steps.hpp"
 #include "voucher_first.steps.hpp"
 
@@ -15,7 +15,7 @@ struct RefundFansOut : fan::steps::Payment {};
 struct RelayedAmount : relay::steps::Payment {};
 struct VoucherFirst : opt::steps::Payment {};
 #endif
-struct OlderPayment : relay::PaymentSteps<>::WithRules {};
+struct OlderPayment : relay::steps::Payment {};
 
 struct Sale : unfilled::steps::Sale {
 #ifndef UNFILLED

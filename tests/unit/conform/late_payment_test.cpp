@@ -15,7 +15,7 @@ struct CardEvent {
 };
 
 std::vector<std::string> card_findings(const std::vector<CardEvent>& events) {
-  const checker::Contracts contracts({root() / "services/card"}, {});
+  const checker::Contracts contracts({root() / "contracts/card"}, {});
   const checker::Graph graph(contracts.reading().model);
   const auto sagas = checker::sagas(graph);
   Conformance conformance(graph, sagas, {});

@@ -19,7 +19,7 @@ class Conducted : public ::testing::Test, protected support::ConductedShop {
  protected:
   /// What was found, but for edges never seen and contracts that are not those of a fingerprint.
   [[nodiscard]] std::vector<std::string> found(const std::vector<Event>& further = {}) {
-    const checker::Contracts contracts({root() / "contracts" / "orchestrated"}, {});
+    const checker::Contracts contracts({root() / "tests/contracts/orchestrated"}, {});
     const checker::Graph graph(contracts.reading().model);
     const auto sagas = checker::sagas(graph);
     Conformance conformance(graph, sagas, {});
@@ -42,7 +42,7 @@ TEST_F(Conducted, GoesTheDeclaredWay) {
 
 TEST_F(Conducted, OverlayCountsTheRepliesOfTheCommandedSteps) {
   static_cast<void>(begin());
-  const checker::Contracts contracts({root() / "contracts" / "orchestrated"}, {});
+  const checker::Contracts contracts({root() / "tests/contracts/orchestrated"}, {});
   const checker::Graph flow(contracts.reading().model);
   const auto sagas = checker::sagas(flow);
   Conformance conformance(flow, sagas, {});

@@ -74,10 +74,10 @@ TEST_F(ContractBuild, GeneratesWhatIsIncludedBelowTheFolderThatImportsBeginAt) {
 }
 
 TEST_F(ContractBuild, GeneratesStepsAgainWhenAnImportedContractHasChanged) {
-  const auto before = generated("test/hall.quadrille.hpp");
+  const auto before = generated("test/hall.steps.hpp");
   EXPECT_NE(before, "");
   write("contracts/test/desk_events.proto", desk + std::string("  string more = 2;\n}\n"));
-  EXPECT_NE(generated("test/hall.quadrille.hpp"), before) << "its fingerprint is that of all it hears";
+  EXPECT_NE(generated("test/hall.steps.hpp"), before) << "its fingerprint is that of all it hears";
 }
 
 TEST_F(ContractBuild, ImportsFromSeveralFoldersAndFromThoseOfItsDependencies) {

@@ -47,7 +47,7 @@ service TestSteps {
                      root() / "contracts", (folder.path() / file).string()},
        .output = folder.path() / "said"});
   const auto code = protoc.wait(std::chrono::seconds(30)).value_or(-1);
-  return {code, content(folder.path() / "said"), content(folder.path() / "test.quadrille.hpp")};
+  return {code, content(folder.path() / "said"), content(folder.path() / "test.steps.hpp")};
 }
 
 TEST(Plugin, WritesAClassWithAPureFunctionForEachStepUnderANameCppAllows) {

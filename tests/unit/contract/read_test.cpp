@@ -44,7 +44,7 @@ TEST(Read, AcceptsACommandAnEventAndATimer) {
 }
 
 TEST(Read, LeavesOutWhatTheFrameworkSaysUntilAStepHearsIt) {
-  const checker::Contracts all({root() / "contracts"}, {});
+  const checker::Contracts all({root() / "contracts/quadrille", root() / "contracts/examples"}, {});
   EXPECT_TRUE(all.reading().faults.empty());
   EXPECT_EQ(all.reading().model.find_event("quadrille.v1.StepStuck"), nullptr);
   const embedded::TemporaryFolder folder;

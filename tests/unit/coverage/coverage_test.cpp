@@ -32,10 +32,10 @@ class Coverage : public ::testing::Test {
     return file;
   }
   static Answer coverage_of(const fs::path& record, const std::string& threshold = "0") {
-    return tool({"coverage", "contracts/shop", "--record", record.string(), "--threshold", threshold});
+    return tool({"coverage", "tests/contracts/shop", "--record", record.string(), "--threshold", threshold});
   }
   static std::vector<Branch> shop() {
-    const checker::Contracts contracts({root() / "contracts/shop"}, {});
+    const checker::Contracts contracts({root() / "tests/contracts/shop"}, {});
     return coverage::branches_of(contracts.reading().model);
   }
 
@@ -105,7 +105,7 @@ TEST_F(Coverage, WritesHtmlAndJunit) {
 }
 
 TEST_F(Coverage, BeginsATestForEachWayNobodyTook) {
-  const checker::Contracts contracts({root() / "contracts/shop"}, {});
+  const checker::Contracts contracts({root() / "tests/contracts/shop"}, {});
   const auto& model = contracts.reading().model;
   auto branches = coverage::branches_of(model);
   for (auto& branch : branches) branch.times = text_of(branch) == "payment.Authorize emits PaymentDeclined" ? 0 : 1;

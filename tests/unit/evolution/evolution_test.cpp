@@ -52,7 +52,7 @@ INSTANTIATE_TEST_SUITE_P(Each, ChangeRule, ::testing::Values("QDR173", "QDR174",
 /// A copy of the shop's contracts to edit.
 class Shop : public ::testing::Test {
  protected:
-  explicit Shop(const std::string& contracts = "shop") : contracts_(root() / "contracts" / contracts) {
+  explicit Shop(const std::string& contracts = "shop") : contracts_(root() / "tests/contracts" / contracts) {
     fs::copy(contracts_, copy(), fs::copy_options::recursive);
   }
 
@@ -116,14 +116,14 @@ TEST_F(Shop, WhatIsNoLongerSettledIsTold) {
 TEST_F(Shop, AnUndoThatIsNoLongerNullSafeIsToldAndDeployed) {
   replace("payment/v1/payment.proto", "null_safe: true, ", "");
   EXPECT_THAT(verdict(), ::testing::HasSubstr("QDR174 warning: payment.Void is no longer null_safe"));
-  EXPECT_THAT(deploy_order(Contracts({root() / "contracts" / "shop"}, {}).reading().model,
+  EXPECT_THAT(deploy_order(Contracts({root() / "tests/contracts/shop"}, {}).reading().model,
                            Contracts({copy()}, {}).reading().model),
               ::testing::ElementsAre("payment"));
 }
 
 TEST_F(Shop, IsEqualToItself) {
   EXPECT_EQ(verdict(), "");
-  const Contracts shop({root() / "contracts" / "shop"}, {});
+  const Contracts shop({root() / "tests/contracts/shop"}, {});
   EXPECT_TRUE(deploy_order(shop.reading().model, shop.reading().model).empty());
 }
 
@@ -164,7 +164,7 @@ TEST_F(Shop, MayWidenANumberButSaysSo) {
 TEST_F(Shop, MayNotGiveUpAReservation) {
   replace("payment/v1/payment_events.proto", "string reason = 2;", "string reason = 2;\n  reserved 9 to max;");
   const Contracts before({copy()}, {});
-  const auto after = changes(before, Contracts({root() / "contracts" / "shop"}, {}));
+  const auto after = changes(before, Contracts({root() / "tests/contracts/shop"}, {}));
   ASSERT_EQ(after.size(), 1U) << checker::as_text(after, false);
   EXPECT_THAT(after[0].message, ::testing::HasSubstr("number 9 is no longer reserved"));
 }
@@ -226,7 +226,7 @@ TEST_F(Shop, IsDeployedHearersFirst) {
       "Watch(shop.payment.v1.PaymentFlagged) returns (Silence) { option (quadrille.v1.step) = { kind: OBSERVER }; }");
   EXPECT_THAT(verdict(), ::testing::HasSubstr("QDR175 warning: payment starts emitting shop.payment.v1.PaymentFlagged, "
                                               "which shipping only consumes in its new version"));
-  const Contracts before({root() / "contracts" / "shop"}, {});
+  const Contracts before({root() / "tests/contracts/shop"}, {});
   const Contracts after({copy()}, {});
   EXPECT_THAT(deploy_order(before.reading().model, after.reading().model),
               ::testing::ElementsAre("shipping", "payment"));
@@ -245,7 +245,7 @@ TEST(Merge, PutsTheCandidateInThePlaceOfItsNamesakes) {
 }
 
 TEST(Merge, FindsTheOriginOfAStepWhoseRivalIsOnlyDeployed) {
-  const Contracts card({root() / "services/card/card.proto"}, {});
+  const Contracts card({root() / "contracts/card/card.proto"}, {});
   contract::Model candidate;
   auto& order = candidate.participants.emplace_back(*card.reading().model.find_participant("order"));
   for (auto& step : order.steps) step.origin.reset();
@@ -256,9 +256,9 @@ TEST(Merge, FindsTheOriginOfAStepWhoseRivalIsOnlyDeployed) {
 
 class RenamedEvent : public Shop {
  protected:
-  RenamedEvent() : Shop("../services/purchase") {}
+  RenamedEvent() : Shop("../../contracts/purchase") {}
   void rename(const std::string& service, const std::string& event) {
-    const auto text = content(root() / "services/purchase/purchase.proto");
+    const auto text = content(root() / "contracts/purchase/purchase.proto");
     std::smatch old;
     ASSERT_TRUE(std::regex_search(text, old, std::regex("(message " + event + " \\{)(.*)")));
     std::ofstream(copy() / "purchase.proto")

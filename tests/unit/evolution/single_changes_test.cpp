@@ -100,7 +100,7 @@ contract::Step& step_in(contract::Model& model, const std::string& name) {
 }
 
 TEST(ChangedFlow, IsJudgedInBothDirectionsAndNamesWhoMustBeDeployed) {
-  const checker::Contracts shop({root() / "contracts/shop"}, {});
+  const checker::Contracts shop({root() / "tests/contracts/shop"}, {});
   const auto& original = shop.reading().model;
   contract::Model model;
   const auto step = [&](const char* name) -> auto& { return step_in(model, name); };

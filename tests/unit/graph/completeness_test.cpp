@@ -119,7 +119,7 @@ using SagaOutline = InputFiles;
 
 TEST_F(SagaOutline, HasTheSubscriberOfAnEndLikeEveryPicture) {
   const auto file =
-      write("purchase.proto", content(root() / "services/purchase/purchase.proto") +
+      write("purchase.proto", content(root() / "contracts/purchase/purchase.proto") +
                                   "service Bonus { rpc Award(OrderCompleted) returns (quadrille.v1.Nothing); }");
   expect_answer(tool({"graph", file}), 0, {"after the end:\n    on OrderCompleted: bonus.Award   (emits nothing)\n"});
   for (const auto* format : {"svg", "mermaid", "dot", "graphml"})
@@ -127,7 +127,7 @@ TEST_F(SagaOutline, HasTheSubscriberOfAnEndLikeEveryPicture) {
 }
 
 TEST_F(SagaOutline, NamesBothResultsOfAStepThatChoosesAfterAFailure) {
-  expect_answer(tool({"graph", "services/patterns/cart.proto"}), 0,
+  expect_answer(tool({"graph", "contracts/patterns/cart.proto"}), 0,
                 {"emits Lacking:\n"
                  "    carts.Decide           -> Accepted   (pivot: point of no return)  => COMPLETED\n"
                  "                           or Rejected   (then stock.Restock)\n"});

@@ -75,7 +75,7 @@ TEST(ExportedStreams, HaveWhatExternalServicesDeclare) {
 }
 
 TEST(ExportedStreams, HaveEachOfTheFrameworksStreamsOnce) {
-  const checker::Contracts shop({root() / "contracts/shop"}, {});
+  const checker::Contracts shop({root() / "tests/contracts/shop"}, {});
   const auto names = [&](std::uint32_t count) {
     Layout layout;
     layout.streams = count;
@@ -89,7 +89,7 @@ TEST(ExportedStreams, HaveEachOfTheFrameworksStreamsOnce) {
 }
 
 TEST(ExportedCanvas, HasEachStepAndWhatEachFailureUndoes) {
-  auto model = checker::Contracts({root() / "contracts/shop"}, {}).reading().model;
+  auto model = checker::Contracts({root() / "tests/contracts/shop"}, {}).reading().model;
   const auto text = [&] {
     const checker::Graph graph(model);
     return canvas(graph, checker::sagas(graph).at(0));

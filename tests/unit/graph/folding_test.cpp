@@ -8,12 +8,12 @@ namespace {
 class WrittenSaga : public InputFiles {
  protected:
   static Answer card(const std::string& format, std::vector<std::string> options = {}) {
-    options.insert(options.begin(), {"graph", "services/card/card.proto", "--format", format});
+    options.insert(options.begin(), {"graph", "contracts/card/card.proto", "--format", format});
     return tool(options);
   }
   /// The DOT source of the card example after these changes to its contract.
   Answer changed_card(const Replacements& changes) {
-    write("card.proto", replaced(content(root() / "services/card/card.proto"), changes));
+    write("card.proto", replaced(content(root() / "contracts/card/card.proto"), changes));
     return tool({"graph", at("card.proto"), "--view", "flow", "--format", "dot"});
   }
 };
@@ -53,7 +53,7 @@ TEST_F(WrittenSaga, AHiddenPathTakesItsMarksAlong) {
 }
 
 TEST_F(WrittenSaga, AWrittenTimerKeepsItsBox) {
-  expect_answer(tool({"graph", "services/patterns/booking.proto", "--format", "mermaid"}), 0,
+  expect_answer(tool({"graph", "contracts/patterns/booking.proto", "--format", "mermaid"}), 0,
                 {".Expire", "on ConfirmPayment", "opens the wait"});
 }
 

@@ -184,7 +184,7 @@ TEST_F(GraphViews, EveryViewDrawsAMessageWithoutASender) {
     EXPECT_THAT(svg({"--view", view, "--messages"}), HasSubstr(edge)) << view;
   }
   for (const auto* view : {"saga", "services", "finding:QDR101", "event:OrderPlaced"})
-    expect_answer(tool({"graph", "contracts/shop/payment", "--view", view, "--format", "svg"}), 0, {edge});
+    expect_answer(tool({"graph", "tests/contracts/shop/payment", "--view", view, "--format", "svg"}), 0, {edge});
 }
 
 TEST_F(GraphViews, SingleServiceOpensWithItsMessagesAsNodes) {
@@ -295,7 +295,7 @@ TEST_F(GraphViews, OneOfSeveralCyclesIsDrawnAlone) {
 }
 
 TEST_F(GraphViews, StepWithNothingToUndoIsNotLabelledAsAQuery) {
-  expect_answer(tool({"graph", "contracts/shop", "-o", at("saga.svg")}), 0);
+  expect_answer(tool({"graph", "tests/contracts/shop", "-o", at("saga.svg")}), 0);
   EXPECT_THAT(content(at("saga.svg")), testing::AllOf(HasSubstr("<title>order.GiveUp</title>"),
                                                       HasSubstr(">pivot</text>"), Not(HasSubstr(">query"))));
 }
@@ -307,18 +307,18 @@ TEST_F(GraphViews, TooManyServicesForOnePictureBecomeAnOverview) {
 }
 
 TEST_F(GraphViews, OrchestratedSagaShowsCommandedStepsAndCompensations) {
-  const auto dot = tool({"graph", "contracts/orchestrated", "--format", "dot"});
+  const auto dot = tool({"graph", "tests/contracts/orchestrated", "--format", "dot"});
   expect_answer(
       dot, 0,
       {R"("till.Authorize" -> "shelf.Reserve")", R"("shelf.Reserve" -> "shelf.Release" [label="after 15 min")",
        R"("shelf.Reserve" -> "till.Void")", R"("shelf.Release" -> "till.Void")", R"("till.Void" -> "CANCELLED")"});
   EXPECT_THAT(dot.output, Not(HasSubstr("checkout.Reserve")));
-  expect_answer(tool({"graph", "contracts/orchestrated", "--format", "dot", "--messages"}), 0,
+  expect_answer(tool({"graph", "tests/contracts/orchestrated", "--format", "dot", "--messages"}), 0,
                 {"checkout.Reserve", "ReserveStock"});
 }
 
 TEST_F(GraphViews, OrchestratedPivotThatRefusesLeadsToTheCompensation) {
-  expect_answer(tool({"graph", "services/patterns/holiday.proto", "--format", "dot"}), 0,
+  expect_answer(tool({"graph", "contracts/patterns/holiday.proto", "--format", "dot"}), 0,
                 {R"("airline.Book" -> "hotel.Cancel")"});
 }
 
@@ -352,7 +352,7 @@ TEST_F(GraphViews, BadRequestsNameTheChoices) {
   expect_answer(graph({"--view", "service:cart:0"}), 2, {"the depth is a number from 1"});
   expect_answer(graph({"--view", "upstream:Lost"}), 2, {"no contract declares such an event"});
   expect_answer(graph({"--messages"}), 2, {"--messages needs --format"});
-  expect_answer(tool({"graph", "contracts/shop", "--view", "overview", "--group-by", "domain"}), 2, {"info.tags"});
+  expect_answer(tool({"graph", "tests/contracts/shop", "--view", "overview", "--group-by", "domain"}), 2, {"info.tags"});
 }
 
 }  // namespace

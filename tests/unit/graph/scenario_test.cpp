@@ -31,7 +31,7 @@ std::string told_scenarios(const contract::Model& model) {
 
 TEST(ToldScenarios, AreTheHappyPathEachFailureAndEachTimeout) {
   expect_golden("shop-scenarios.txt",
-                told_scenarios(checker::Contracts({root() / "contracts/shop"}, {}).reading().model));
+                told_scenarios(checker::Contracts({root() / "tests/contracts/shop"}, {}).reading().model));
 }
 
 TEST(ToldScenarios, WaitForAJoinAndPassADelay) {

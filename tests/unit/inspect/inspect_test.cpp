@@ -21,7 +21,7 @@ using ::testing::IsEmpty;
 class Broker : public ::testing::Test {
  protected:
   Broker()
-      : contracts_({root() / "contracts/shop"}, {}),
+      : contracts_({root() / "tests/contracts/shop"}, {}),
         graph_(contracts_.reading().model),
         sagas_(checker::sagas(graph_)) {
     stream_ = jetstream::stream_config({});

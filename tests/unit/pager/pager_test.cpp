@@ -1,6 +1,6 @@
 // A participant that hears what the framework says of the others.
 #include "order/order_service.hpp"
-#include "pager/v1/pager.quadrille.hpp"
+#include "pager/v1/pager.steps.hpp"
 #include "payment/payment_service.hpp"
 #include "quadrille/testing/choreography.hpp"
 
@@ -18,9 +18,9 @@ struct Calls {
   void apply(const v1::Paged&) {}
 };
 
-class PagerService final : public v1::PagerSteps<Calls> {
+class PagerService final : public v1::steps::PagerWith<Calls> {
  public:
-  v1::Paged page(const quadrille::v1::StepStuck& stuck, const Calls&, quadrille::Step&) override {
+  v1::Paged page(const quadrille::v1::StepStuck& stuck, quadrille::Step&, const Calls&) override {
     v1::Paged paged;
     paged.set_about(stuck.participant() + "." + stuck.step());
     return paged;

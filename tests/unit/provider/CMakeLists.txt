@@ -1,5 +1,5 @@
 # The example's contract, with the provider's id in PaymentCharged.
-set(purchase ${PROJECT_SOURCE_DIR}/services/purchase/purchase.proto)
+set(purchase ${PROJECT_SOURCE_DIR}/contracts/purchase/purchase.proto)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${purchase})
 file(READ ${purchase} billed)
 string(REPLACE "package purchase" "package billed" billed "${billed}")

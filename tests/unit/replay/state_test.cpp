@@ -4,7 +4,7 @@
 #include "replay/states.hpp"
 #include "runtime/control/state_fields.hpp"
 #include "runtime/control/state_query.hpp"
-#include "shop/shipping/v1/shipping.quadrille.hpp"
+#include "shop/shipping/v1/shipping.steps.hpp"
 
 #include <gmock/gmock.h>
 #include <google/protobuf/struct.pb.h>
@@ -21,8 +21,8 @@ using testing::HasSubstr;
 using testing::Pair;
 
 template <class State>
-struct Carrier final : ::shop::shipping::v1::ShippingSteps<State> {
-  ::shop::shipping::v1::BookOutcome book(const ::shop::payment::v1::PaymentCaptured&, const State&, Step&) override {
+struct Carrier final : ::shop::shipping::v1::steps::ShippingWith<State> {
+  ::shop::shipping::v1::BookOutcome book(const ::shop::payment::v1::PaymentCaptured&, Step&, const State&) override {
     return {};
   }
 };

@@ -49,7 +49,7 @@ class CardSummary : public InputFiles {
   }
 
   const checker::Contracts contracts_{
-      {write("card.proto", replaced(content(root() / "services/card/card.proto"),
+      {write("card.proto", replaced(content(root() / "contracts/card/card.proto"),
                                     {{"reason = 2;", "reason = 2 [(quadrille.v1.field).pii = DIRECT];"}}))},
       {}};
   const contract::Model& model_ = contracts_.reading().model;

@@ -68,7 +68,7 @@ class ConductedCase : public ::testing::Test, protected support::ConductedShop {
     auto rerunner = std::make_shared<rerun::Rerunner>(*service);
     return {name, [service, rerunner](const Case& one) { return rerunner->run(one); }};
   }
-  const checker::Contracts contracts_{std::vector<std::filesystem::path>{root() / "contracts/orchestrated"}, {}};
+  const checker::Contracts contracts_{std::vector<std::filesystem::path>{root() / "tests/contracts/orchestrated"}, {}};
 };
 
 using ::testing::IsSupersetOf;

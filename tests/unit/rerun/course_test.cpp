@@ -30,7 +30,7 @@ using ::testing::Not;
 
 std::vector<Case> recorded(int orders) {
   shop::payment::PaymentService payment;
-  const checker::Contracts contracts(std::vector<std::filesystem::path>{root() / "contracts/shop"}, {});
+  const checker::Contracts contracts(std::vector<std::filesystem::path>{root() / "tests/contracts/shop"}, {});
   const auto shop = shop::record_shop(payment, orders);
   std::vector<Case> all;
   for (const auto& saga : shop.sagas) {

@@ -166,24 +166,24 @@ TEST(Fuzz, TheSameSeedGivesTheSameReport) {
 }
 
 /// Charges twice where the customer hears of a capture before his order is known: a decision by what came first.
-class Hasty final : public shop::payment::v1::PaymentSteps<shop::payment::Payment> {
+class Hasty final : public shop::payment::v1::steps::PaymentWith<shop::payment::Payment> {
  public:
   shop::payment::v1::AuthorizeOutcome authorize(const shop::order::v1::OrderPlaced& placed,
-                                                const shop::payment::Payment& payment, Step& step) override {
+                                                Step& step, const shop::payment::Payment& payment) override {
     return right_.authorize(placed, payment, step);
   }
-  shop::payment::v1::LapseOutcome lapse(const v1::Timer& timer, const shop::payment::Payment& payment,
-                                        Step& step) override {
+  shop::payment::v1::LapseOutcome lapse(const v1::Timer& timer, Step& step,
+                                        const shop::payment::Payment& payment) override {
     return right_.lapse(timer, payment, step);
   }
-  shop::payment::v1::VoidOutcome void_(const shop::inventory::v1::StockRefused& refused, const shop::payment::Payment&,
-                                       Step&) override {
+  shop::payment::v1::VoidOutcome void_(const shop::inventory::v1::StockRefused& refused, Step&,
+                                       const shop::payment::Payment&) override {
     shop::payment::v1::VoidOutcome outcome;
     outcome.mutable_voided()->set_reason(refused.reason() + std::to_string(++calls_));
     return outcome;
   }
   shop::payment::v1::CaptureOutcome capture(const shop::inventory::v1::StockReserved& reserved,
-                                            const shop::payment::Payment& payment, Step& step) override {
+                                            Step& step, const shop::payment::Payment& payment) override {
     return right_.capture(reserved, payment, step);
   }
 

@@ -224,10 +224,10 @@ TEST(Rerun, AVariationEndsWhereThePartsOwnStepsLeadIt) {
 }
 
 /// Would get another code of the carrier today.
-class OtherCarrier final : public shop::shipping::v1::ShippingSteps<shop::shipping::Shipment> {
+class OtherCarrier final : public shop::shipping::v1::steps::ShippingWith<shop::shipping::Shipment> {
  public:
-  shop::shipping::v1::BookOutcome book(const shop::payment::v1::PaymentCaptured&, const shop::shipping::Shipment&,
-                                       Step& step) override {
+  shop::shipping::v1::BookOutcome book(const shop::payment::v1::PaymentCaptured&, Step& step,
+                                       const shop::shipping::Shipment&) override {
     using Outcome = shop::shipping::v1::BookOutcome;
     Outcome outcome;
     outcome.mutable_booked()->set_tracking_code(step.outside<Outcome>(
@@ -256,20 +256,20 @@ TEST(Rerun, AnswersForTheOutsideFromWhatWasSaidAndCallsNobody) {
 }
 
 /// Asks the world.
-class Curious : public shop::payment::v1::PaymentSteps<shop::payment::Payment> {
+class Curious : public shop::payment::v1::steps::PaymentWith<shop::payment::Payment> {
  public:
-  shop::payment::v1::AuthorizeOutcome authorize(const shop::order::v1::OrderPlaced&, const shop::payment::Payment&,
-                                                Step& step) override {
+  shop::payment::v1::AuthorizeOutcome authorize(const shop::order::v1::OrderPlaced&, Step& step,
+                                                const shop::payment::Payment&) override {
     static_cast<void>(step.sql("SELECT limit_cents FROM limits", {}));
     return {};
   }
-  shop::payment::v1::LapseOutcome lapse(const v1::Timer&, const shop::payment::Payment&, Step&) override { return {}; }
-  shop::payment::v1::VoidOutcome void_(const shop::inventory::v1::StockRefused&, const shop::payment::Payment&,
-                                       Step&) override {
+  shop::payment::v1::LapseOutcome lapse(const v1::Timer&, Step&, const shop::payment::Payment&) override { return {}; }
+  shop::payment::v1::VoidOutcome void_(const shop::inventory::v1::StockRefused&, Step&,
+                                       const shop::payment::Payment&) override {
     throw std::runtime_error("out of paper");
   }
-  shop::payment::v1::CaptureOutcome capture(const shop::inventory::v1::StockReserved&, const shop::payment::Payment&,
-                                            Step& step) override {
+  shop::payment::v1::CaptureOutcome capture(const shop::inventory::v1::StockReserved&, Step& step,
+                                            const shop::payment::Payment&) override {
     static_cast<void>(step.idempotency_key());
     return {};
   }
@@ -291,8 +291,8 @@ TEST(Rerun, SaysWhatAStepAskedThatIsNotRecordedAndWhatItThrows) {
 
 TEST(Rerun, ReportsNoHoldOfAStepThatRefuses) {
   struct Refusing : Curious {
-    shop::payment::v1::AuthorizeOutcome authorize(const shop::order::v1::OrderPlaced&, const shop::payment::Payment&,
-                                                  Step& step) override {
+    shop::payment::v1::AuthorizeOutcome authorize(const shop::order::v1::OrderPlaced&, Step& step,
+                                                  const shop::payment::Payment&) override {
       EXPECT_TRUE(step.hold("box", 1));
       shop::payment::v1::AuthorizeOutcome outcome;
       outcome.mutable_declined();

@@ -3,7 +3,7 @@
 #include "memory/memory_store.hpp"
 #include "runtime/records/step_recorder.hpp"
 #include "runtime/steps/unit_of_work.hpp"
-#include "shop/payment/v1/payment.quadrille.hpp"
+#include "shop/payment/v1/payment.steps.hpp"
 
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/wrappers.pb.h>
@@ -39,17 +39,17 @@ struct Lapses {
 };
 
 template <class State>
-class Lapsing final : public pay::PaymentSteps<State> {
+class Lapsing final : public pay::steps::PaymentWith<State> {
  public:
-  pay::AuthorizeOutcome authorize(const ::shop::order::v1::OrderPlaced&, const State&, Step&) override { return {}; }
-  pay::LapseOutcome lapse(const v1::Timer&, const State& state, Step&) override {
+  pay::AuthorizeOutcome authorize(const ::shop::order::v1::OrderPlaced&, Step&, const State&) override { return {}; }
+  pay::LapseOutcome lapse(const v1::Timer&, Step&, const State& state) override {
     seen = state;
     pay::LapseOutcome outcome;
     outcome.mutable_lapsed();
     return outcome;
   }
-  pay::VoidOutcome void_(const ::shop::inventory::v1::StockRefused&, const State&, Step&) override { return {}; }
-  pay::CaptureOutcome capture(const ::shop::inventory::v1::StockReserved&, const State&, Step&) override { return {}; }
+  pay::VoidOutcome void_(const ::shop::inventory::v1::StockRefused&, Step&, const State&) override { return {}; }
+  pay::CaptureOutcome capture(const ::shop::inventory::v1::StockReserved&, Step&, const State&) override { return {}; }
 
   State seen;  ///< by the last step
 };

@@ -1,6 +1,6 @@
 // Which way a step's statements take: a borrowed connection, the batch, or a transaction of its own.
 #include "core/busy.hpp"
-#include "kiosk/kiosk.quadrille.hpp"
+#include "kiosk/kiosk.steps.hpp"
 #include "unit/runtime/engine_bench.hpp"
 
 namespace quadrille::scripted {
@@ -51,7 +51,7 @@ class SqlSession : public EngineBench {
     store_.note("caught");
   }
 
-  Kiosk<kiosk::KioskSteps<>::WithRules> older_;
+  Kiosk<kiosk::steps::Kiosk> older_;
   Job job_ = job("a");
   StepSession::Terms terms_;
   std::string parameter_ = "ada";

@@ -15,22 +15,22 @@ using quadrille::testing::Choreography;
 using quadrille::testing::SagaState;
 
 /// Looks anew each time it is asked.
-class HopefulShelf final : public shelf::v1::ShelfSteps<shelf::Pick> {
+class HopefulShelf final : public shelf::v1::steps::ShelfWith<shelf::Pick> {
  public:
-  shelf::v1::ReserveOutcome reserve(const checkout::v1::ReserveStock& command, const shelf::Pick& pick,
-                                    quadrille::Step& step) override {
+  shelf::v1::ReserveOutcome reserve(const checkout::v1::ReserveStock& command, quadrille::Step& step,
+                                    const shelf::Pick& pick) override {
     return decided_.reserve(command, pick.stage == shelf::Stage::refused ? shelf::Pick{} : pick, step);
   }
-  shelf::v1::OverdueOutcome overdue(const quadrille::v1::Timer& timer, const shelf::Pick& pick,
-                                    quadrille::Step& step) override {
+  shelf::v1::OverdueOutcome overdue(const quadrille::v1::Timer& timer, quadrille::Step& step,
+                                    const shelf::Pick& pick) override {
     return decided_.overdue(timer, pick, step);
   }
-  shelf::v1::StockReleased release(const checkout::v1::ReleaseStock& command, const shelf::Pick& pick,
-                                   quadrille::Step& step) override {
+  shelf::v1::StockReleased release(const checkout::v1::ReleaseStock& command, quadrille::Step& step,
+                                   const shelf::Pick& pick) override {
     return decided_.release(command, pick, step);
   }
-  shelf::v1::StockDispatched dispatch(const checkout::v1::DispatchStock& command, const shelf::Pick& pick,
-                                      quadrille::Step& step) override {
+  shelf::v1::StockDispatched dispatch(const checkout::v1::DispatchStock& command, quadrille::Step& step,
+                                      const shelf::Pick& pick) override {
     return decided_.dispatch(command, pick, step);
   }
 

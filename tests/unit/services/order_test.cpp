@@ -75,16 +75,16 @@ TEST(OrderService, AsksOnlyWhileItStillWaits) {
 }
 
 /// Cuts text in the middle of a character.
-class CuttingService final : public v1::OrderSteps<Order> {
+class CuttingService final : public v1::steps::OrderWith<Order> {
  public:
-  v1::PlaceOutcome place(const v1::PlaceOrder&, const Order&, quadrille::Step&) override {
+  v1::PlaceOutcome place(const v1::PlaceOrder&, quadrille::Step&, const Order&) override {
     v1::PlaceOutcome outcome;
     outcome.mutable_placed()->set_item("clo\xc3");
     return outcome;
   }
-  v1::GiveUpOutcome give_up(const quadrille::v1::Timer&, const Order&, quadrille::Step&) override { return {}; }
-  v1::RejectOutcome reject(const v1::RejectCause&, const Order&, quadrille::Step&) override { return {}; }
-  v1::ConfirmOutcome confirm(const inventory::v1::StockDispatched&, const Order&, quadrille::Step&) override {
+  v1::GiveUpOutcome give_up(const quadrille::v1::Timer&, quadrille::Step&, const Order&) override { return {}; }
+  v1::RejectOutcome reject(const v1::RejectCause&, quadrille::Step&, const Order&) override { return {}; }
+  v1::ConfirmOutcome confirm(const inventory::v1::StockDispatched&, quadrille::Step&, const Order&) override {
     return {};
   }
 };

@@ -1,6 +1,6 @@
 // A cycle that is meant to go on for ever, as framework/docs/reference/timers.md tells how to have one.
 #include "quadrille/testing/choreography.hpp"
-#include "reminder/v1/reminder.quadrille.hpp"
+#include "reminder/v1/reminder.steps.hpp"
 
 #include <gtest/gtest.h>
 
@@ -13,12 +13,12 @@ struct Reminder {
   void apply(const google::protobuf::Message&) {}
 };
 
-class ReminderService final : public v1::ReminderSteps<Reminder> {
+class ReminderService final : public v1::steps::ReminderWith<Reminder> {
  public:
-  v1::Asked begin(const v1::Ask&, const Reminder&, quadrille::Step&) override { return {}; }
-  v1::Reminded remind(const v1::RemindCause&, const Reminder&, quadrille::Step&) override { return {}; }
-  v1::DayPassed wait(const quadrille::v1::Timer&, const Reminder&, quadrille::Step&) override { return {}; }
-  v1::WeekPassed tell(const quadrille::v1::Timer&, const Reminder&, quadrille::Step&) override { return {}; }
+  v1::Asked begin(const v1::Ask&, quadrille::Step&, const Reminder&) override { return {}; }
+  v1::Reminded remind(const v1::RemindCause&, quadrille::Step&, const Reminder&) override { return {}; }
+  v1::DayPassed wait(const quadrille::v1::Timer&, quadrille::Step&, const Reminder&) override { return {}; }
+  v1::WeekPassed tell(const quadrille::v1::Timer&, quadrille::Step&, const Reminder&) override { return {}; }
 };
 
 TEST(PerpetualCycle, IsNotTakenForOneThatRunsAway) {

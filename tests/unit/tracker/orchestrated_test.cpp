@@ -34,7 +34,7 @@ class JudgeOfTheConducted : public ::testing::Test, protected support::Conducted
     return taken;
   }
 
-  Choreography choreography_{checker::Contracts({root() / "contracts" / "orchestrated"}, {})};
+  Choreography choreography_{checker::Contracts({root() / "tests/contracts/orchestrated"}, {})};
 };
 
 TEST_F(JudgeOfTheConducted, GoesToItsEnd) {

@@ -76,7 +76,7 @@ class ShopSagas : public support::ShopTraffic {
   std::shared_ptr<const Choreography> choreography;
 
  private:
-  static checker::Contracts copy_of_shop() { return checker::Contracts({root() / "contracts/shop"}, {}); }
+  static checker::Contracts copy_of_shop() { return checker::Contracts({root() / "tests/contracts/shop"}, {}); }
   std::map<std::string, std::uint64_t> supervision_versions_;
 };
 

@@ -125,11 +125,10 @@ class GoldenEvents : public ::testing::Test {
 TEST_F(GoldenEvents, EveryFileOfEventsIsHere) {
   std::set<std::string> linked;
   for (const auto* file : event_files()) linked.insert(std::string(file->name()));
-  const auto contracts = root() / "contracts";
-  for (const auto* folder : {"shop", "quadrille"})
-    for (const auto& entry : std::filesystem::recursive_directory_iterator(contracts / folder))
+  for (const auto& folder : {root() / "tests/contracts/shop", root() / "contracts/quadrille"})
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(folder))
       if (entry.path().string().ends_with("_events.proto")) {
-        const auto name = std::filesystem::relative(entry.path(), contracts).string();
+        const auto name = std::filesystem::relative(entry.path(), folder.parent_path()).string();
         EXPECT_TRUE(linked.contains(name)) << name << " is not among event_files()";
       }
 }

@@ -45,24 +45,24 @@ const std::string order_taken_bytes(
     "\x18\x02\x20\x01");
 
 /// The payment of today, which has seen the shop's beginnings.
-class OldHand : public payment::v1::PaymentSteps<payment::Payment> {
+class OldHand : public payment::v1::steps::PaymentWith<payment::Payment> {
  public:
-  payment::v1::AuthorizeOutcome authorize(const ::shop::order::v1::OrderPlaced& placed, const payment::Payment&,
-                                          Step&) override {
+  payment::v1::AuthorizeOutcome authorize(const ::shop::order::v1::OrderPlaced& placed, Step&,
+                                          const payment::Payment&) override {
     payment::v1::AuthorizeOutcome outcome;
     outcome.mutable_authorized()->set_customer_id(placed.customer_id());
     return outcome;
   }
-  payment::v1::LapseOutcome lapse(const v1::Timer&, const payment::Payment&, Step&) override { return {}; }
-  payment::v1::VoidOutcome void_(const ::shop::inventory::v1::StockRefused& refused, const payment::Payment& state,
-                                 Step& step) override {
+  payment::v1::LapseOutcome lapse(const v1::Timer&, Step&, const payment::Payment&) override { return {}; }
+  payment::v1::VoidOutcome void_(const ::shop::inventory::v1::StockRefused& refused, Step& step,
+                                 const payment::Payment& state) override {
     if (state.stage == payment::Stage::voided) return step.already_recorded();
     payment::v1::VoidOutcome outcome;
     outcome.mutable_voided()->set_reason(refused.reason());
     return outcome;
   }
   payment::v1::CaptureOutcome capture(const ::shop::inventory::v1::StockReserved& reserved,
-                                      const payment::Payment& state, Step&) override {
+                                      Step&, const payment::Payment& state) override {
     if (state.stage != payment::Stage::authorized) throw NotYet("nothing is authorized");
     payment::v1::CaptureOutcome outcome;
     outcome.mutable_captured()->set_quantity(reserved.quantity());

@@ -16,7 +16,7 @@ await measureShop(async (folder) => {
     exec "${path.resolve(programs)}/card" "$@"`, {mode: 0o700});
   /** @param {string} name */
   const portsOf = (name) => /:(?<http>\d+) .*port=(?<database>\d+)/.exec(fs.readFileSync(`${folder}/card.${name}`, {encoding: 'utf8', flag: 'a+'}))?.groups ?? {};
-  const starting = start(['quadrille', 'dev', 'run', '--folder', `${folder}/system`, '--migrations', 'services/card/migrations',
+  const starting = start(['quadrille', 'dev', 'run', '--folder', `${folder}/system`, '--migrations', 'migrations/card',
     `--set=payment.bank-url=http://${host}:${ports.bank}`, `--set=payment.bank-webhook-key-file=${folder}/key`,
     ...participants.map((name) => `--service=${name}=${folder}/card`)], /Ctrl-C/);
   while (!portsOf('order').database) await Promise.race([starting, sleep(100)]);

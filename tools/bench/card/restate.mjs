@@ -102,7 +102,7 @@ async function startRestate(folder) {
 }
 
 await measureShop(async (folder) => {
-  const output = await start(['quadrille', 'dev', '--folder', `${folder}/system`, '--migrations', 'services/card/migrations',
+  const output = await start(['quadrille', 'dev', '--folder', `${folder}/system`, '--migrations', 'migrations/card',
     ...participants.map((name) => `--service=${name}=true`)], /Ctrl-C/);
   const owner = ownerOf(output, folder);
   const {port, password} = /port=(?<port>\d+).*password=(?<password>.*)/.exec(owner('order'))?.groups ?? {};

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "bench/first/v1/first.quadrille.hpp"
-#include "bench/opener/v1/opener.quadrille.hpp"
-#include "bench/second/v1/second.quadrille.hpp"
-#include "bench/third/v1/third.quadrille.hpp"
+#include "bench/first/v1/first.steps.hpp"
+#include "bench/opener/v1/opener.steps.hpp"
+#include "bench/second/v1/second.steps.hpp"
+#include "bench/third/v1/third.steps.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -32,10 +32,10 @@ void pass_on(const std::string& content, Event& event) {
   event.set_heard_at(monotonic());
 }
 
-class Opener final : public ::bench::opener::v1::OpenerSteps<Once> {
+class Opener final : public ::bench::opener::v1::steps::OpenerWith<Once> {
  public:
-  ::bench::opener::v1::BeginOutcome begin(const ::bench::opener::v1::Begin& command, const Once& state,
-                                          Step& step) override {
+  ::bench::opener::v1::BeginOutcome begin(const ::bench::opener::v1::Begin& command, Step& step,
+                                          const Once& state) override {
     if (state.done) return step.already_recorded();
     ::bench::opener::v1::BeginOutcome outcome;
     pass_on(command.content(), *outcome.mutable_begun());
@@ -43,10 +43,10 @@ class Opener final : public ::bench::opener::v1::OpenerSteps<Once> {
   }
 };
 
-class First final : public ::bench::first::v1::FirstSteps<Once> {
+class First final : public ::bench::first::v1::steps::FirstWith<Once> {
  public:
-  ::bench::first::v1::HandOutcome hand(const ::bench::opener::v1::Begun& begun, const Once& state,
-                                       Step& step) override {
+  ::bench::first::v1::HandOutcome hand(const ::bench::opener::v1::Begun& begun, Step& step,
+                                       const Once& state) override {
     if (state.done) return step.already_recorded();
     if (const bool hangs = begun.content().starts_with("hang"); hangs || begun.content().starts_with("slow")) {
       static_cast<void>(step.idempotency_key());  // as a call to a provider would
@@ -58,10 +58,10 @@ class First final : public ::bench::first::v1::FirstSteps<Once> {
   }
 };
 
-class Second final : public ::bench::second::v1::SecondSteps<Once> {
+class Second final : public ::bench::second::v1::steps::SecondWith<Once> {
  public:
-  ::bench::second::v1::CarryOutcome carry(const ::bench::first::v1::Handed& handed, const Once& state,
-                                          Step& step) override {
+  ::bench::second::v1::CarryOutcome carry(const ::bench::first::v1::Handed& handed, Step& step,
+                                          const Once& state) override {
     if (state.done) return step.already_recorded();
     ::bench::second::v1::CarryOutcome outcome;
     pass_on(handed.content(), *outcome.mutable_carried());
@@ -69,10 +69,10 @@ class Second final : public ::bench::second::v1::SecondSteps<Once> {
   }
 };
 
-class Third final : public ::bench::third::v1::ThirdSteps<Once> {
+class Third final : public ::bench::third::v1::steps::ThirdWith<Once> {
  public:
-  ::bench::third::v1::DeliverOutcome deliver(const ::bench::second::v1::Carried& carried, const Once& state,
-                                             Step& step) override {
+  ::bench::third::v1::DeliverOutcome deliver(const ::bench::second::v1::Carried& carried, Step& step,
+                                             const Once& state) override {
     if (state.done) return step.already_recorded();
     ::bench::third::v1::DeliverOutcome outcome;
     pass_on(carried.content(), *outcome.mutable_delivered());

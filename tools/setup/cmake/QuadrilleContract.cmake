@@ -196,7 +196,7 @@ function(quadrille_contract target)
     if(proto MATCHES "_events\\.proto$")
       continue()
     endif()
-    quadrille_protoc(header ${target} ${proto} ENDINGS .steps.hpp .quadrille.hpp
+    quadrille_protoc(header ${target} ${proto} ENDINGS .steps.hpp
       OPTIONS --plugin=protoc-gen-quadrille=$<TARGET_FILE:quadrille::protoc-gen-quadrille>
               --quadrille_out=${CMAKE_CURRENT_BINARY_DIR}/generated
       DEPENDS quadrille::protoc-gen-quadrille)

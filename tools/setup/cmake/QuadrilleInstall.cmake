@@ -29,10 +29,7 @@ install(EXPORT quadrille NAMESPACE quadrille:: DESTINATION ${quadrille_cmake} FI
 
 add_dependencies(installable ${quadrille_linked} protoc-gen-quadrille)
 
-# The source tree forwards to the headers of the older forms. An installation has them in one folder with the others.
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/framework/include/quadrille TYPE INCLUDE COMPONENT dev
-  REGEX "/(generated|older_step|outside|step_hooks)\\.hpp$" EXCLUDE)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/framework/compat/include/quadrille TYPE INCLUDE COMPONENT dev)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/framework/include/quadrille TYPE INCLUDE COMPONENT dev)
 # Generated code includes that of the vocabulary.
 get_target_property(quadrille_options_folder quadrille_options BINARY_DIR)
 install(DIRECTORY ${quadrille_options_folder}/generated/quadrille TYPE INCLUDE COMPONENT dev FILES_MATCHING PATTERN "*.h")
@@ -87,8 +84,10 @@ install(FILES ${PROJECT_BINARY_DIR}/tools/cli/quadrille.bash DESTINATION ${CMAKE
 install(DIRECTORY ${PROJECT_BINARY_DIR}/tools/cli/man1 DESTINATION ${CMAKE_INSTALL_MANDIR} COMPONENT tools)
 install(FILES ${PROJECT_BINARY_DIR}/tools/cli/protoc-gen-quadrille.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT dev)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/scaffold/example DESTINATION ${quadrille_share} COMPONENT tools PATTERN CMakeLists.txt EXCLUDE)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/services/purchase/ DESTINATION ${quadrille_share}/short COMPONENT tools PATTERN CMakeLists.txt EXCLUDE)
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/services/card DESTINATION ${quadrille_share} COMPONENT tools PATTERN CMakeLists.txt EXCLUDE)
+foreach(folder contracts/card contracts/purchase migrations/card services/card services/purchase)
+  install(DIRECTORY ${PROJECT_SOURCE_DIR}/${folder}/ DESTINATION ${quadrille_share}/examples/${folder} COMPONENT tools
+    PATTERN CMakeLists.txt EXCLUDE)
+endforeach()
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/scaffold/templates DESTINATION ${quadrille_share} COMPONENT tools)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/checker/examples/ DESTINATION ${quadrille_share}/rules COMPONENT tools
   FILES_MATCHING PATTERN repair.diff PATTERN change.diff PATTERN bases EXCLUDE PATTERN faulty EXCLUDE)

@@ -43,7 +43,7 @@ start_example() {
 }
 example=$(realpath -m "$(dirname "${BASH_SOURCE[0]}")/../../scaffold/example") # the long form, and the migrations
 # shellcheck disable=SC2034
-short_example=$(realpath -m "$example/../../../services/purchase")
+short_example=$(realpath -m "$example/../../../contracts/purchase")
 
 # place_order ID ACCOUNT ITEM CENTS: prints the saga id.
 place_order() {

@@ -8,12 +8,11 @@ namespace {
 namespace fs = std::filesystem;
 
 fs::path in_source_tree(const std::string& name) {
-  static const std::map<std::string, const char*> folders{{"card", "services/card"},
-                                                          {"contracts", "contracts"},
+  static const std::map<std::string, const char*> folders{{"contracts", "contracts"},
                                                           {"example", "tools/scaffold/example"},
+                                                          {"examples", "."},
                                                           {"migrations", "migrations"},
                                                           {"rules", "tools/checker/examples"},
-                                                          {"short", "services/purchase"},
                                                           {"templates", "tools/scaffold/templates"}};
   return fs::path(QUADRILLE_SOURCE_TREE) / folders.at(name);
 }

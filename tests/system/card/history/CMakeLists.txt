@@ -1,5 +1,5 @@
 # The card example's contract, with two more participants.
-set(parts ${card}/card.proto ${CMAKE_CURRENT_SOURCE_DIR}/wallet.proto.in)
+set(parts ${PROJECT_SOURCE_DIR}/contracts/card/card.proto ${CMAKE_CURRENT_SOURCE_DIR}/wallet.proto.in)
 set(contracts ${CMAKE_CURRENT_BINARY_DIR}/contracts)
 execute_process(COMMAND ${CMAKE_COMMAND} -E cat ${parts} OUTPUT_VARIABLE text)
 file(CONFIGURE OUTPUT ${contracts}/card.proto CONTENT "@text@" @ONLY)

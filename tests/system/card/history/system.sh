@@ -4,15 +4,15 @@ PATH=${bin:?}:$PATH
 here=$(realpath "$(dirname "${BASH_SOURCE[0]}")")
 # shellcheck source=tools/setup/lib/example.sh
 . "$here/../../../../tools/setup/lib/example.sh"
-card=$here/../../../../services/card
+tree=$here/../../../..
 folder=$(mktemp -d)
 trap 'stop_dev || true; rm -rf "$folder"' EXIT
 trap 'echo "failed in line $LINENO, called from ${BASH_LINENO[*]}: $BASH_COMMAND"; head -n 80 out' ERR
 cd "$folder" || exit
 
-cp -r "$card/migrations" .
+cp -r "$tree/migrations/card" migrations
 mkdir contracts migrations/ledger
-cat "$card/card.proto" "$here/wallet.proto.in" >contracts/card.proto
+cat "$tree/contracts/card/card.proto" "$here/wallet.proto.in" >contracts/card.proto
 echo 'CREATE TABLE entries (key text, note text, us bigint); GRANT ALL ON entries TO quadrille_service;' \
   >migrations/ledger/0001_entries.sql
 export LEDGER_FAILS=$folder/ledger-fails LEDGER_CRASHES=$folder/ledger-crashes WALLET_HANGS=$folder/wallet-hangs
