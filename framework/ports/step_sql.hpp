@@ -12,6 +12,7 @@ struct SqlEffects {
   bool is_plain = false;
   bool is_contained = false;  ///< it leaves nothing in its session, and no constraint to check
   bool is_suspended = false;  ///< it would be plain, but writes of its table have just been slow
+  bool is_checked = false;    ///< a CHECK constraint tests a value that it stores, other than by a relative change
   bool varies = false;        ///< see SqlShape
   bool is_lockable = false;   ///< a locking clause would lock all rows that its result depends on
   bool may_see_resources = true;

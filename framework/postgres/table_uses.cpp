@@ -2,6 +2,7 @@
 
 #include "core/sql_tokens.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace quadrille::postgres {
@@ -14,6 +15,11 @@ WITH functions AS (
 ), views AS (
   SELECT r.oid, relname, ev_action FROM pg_catalog.pg_rewrite r JOIN pg_catalog.pg_class c ON c.oid = ev_class
   WHERE r.oid >= 16384 AND relkind = 'v'
+), checks AS (
+  SELECT conrelid, conkey, contypid FROM pg_catalog.pg_constraint WHERE oid >= 16384 AND contype = 'c'
+), checked AS (
+  SELECT attrelid, attname FROM checks JOIN pg_catalog.pg_attribute ON attrelid = conrelid AND attnum = ANY (conkey)
+  UNION SELECT attrelid, attname FROM checks JOIN pg_catalog.pg_attribute ON atttypid = contypid WHERE attrelid >= 16384
 ), uses (name, used) AS (
   SELECT relname, refobjid FROM views JOIN pg_catalog.pg_depend ON classid = 'pg_rewrite'::regclass AND objid = oid
   UNION SELECT proname, refobjid FROM functions JOIN pg_catalog.pg_depend ON classid = 'pg_proc'::regclass AND objid = oid
@@ -31,6 +37,9 @@ UNION ALL SELECT relname, 'trigger', proname::text FROM pg_catalog.pg_trigger JO
 UNION ALL SELECT relname, '', '' FROM views WHERE ev_action::text ~ ':(hasSubLinks true|cteList \(|setOperations \{)'
 -- These are the oids of now(), random() and clock_timestamp().
 UNION ALL SELECT relname, 'varies', '' FROM views WHERE ev_action::text ~ ':funcid (1299|1598|2649) |SQLVALUEFUNCTION'
+-- A constraint of a partition also tests what is written to its parent.
+UNION ALL SELECT relname, 'checked', attname::text FROM checked LEFT JOIN pg_catalog.pg_inherits ON inhrelid = attrelid
+  JOIN pg_catalog.pg_class c ON c.oid = ANY (ARRAY[attrelid, inhparent]) WHERE relnamespace <> 'quadrille'::regnamespace
 UNION ALL SELECT DISTINCT proname, '', '' FROM pg_catalog.pg_proc WHERE prokind = 'a')";
 
 TableUses::TableUses(const Rows& catalog) {
@@ -41,6 +50,7 @@ TableUses::TableUses(const Rows& catalog) {
     if (kind == "base") definition.bases.push_back(catalog.text(i, 2));
     if (kind == "function") definition.functions.push_back(catalog.text(i, 2));
     if (kind == "trigger") definition.triggers.push_back(catalog.text(i, 2));
+    if (kind == "checked") definition.checked_columns.push_back(catalog.text(i, 2));
     definition.varies |= kind == "varies";
     definition.hides_rows |= kind.empty();
   }
@@ -87,7 +97,17 @@ struct TableUses::Walk {
       for (const auto& base : definition.bases) read(base);  // of a body that the server stores parsed
     }
   }
+  /// An INSERT stores a value in every column, whichever it names.
+  [[nodiscard]] bool stores_checked_value(const SqlWrite& one) const {
+    const auto& columns = of(one.table).checked_columns;
+    const auto& shape = effects.shape;
+    if (shape.verb == "delete") return false;
+    if (shape.verb != "update") return !columns.empty();
+    const auto is_named = [&](const std::string& column) { return shape.names.contains(column); };
+    return one.kind != SqlWrite::Kind::adjusts && std::ranges::any_of(columns, is_named);
+  }
   void write(const SqlWrite& one) {
+    effects.is_checked |= stores_checked_value(one);
     effects.may_see_resources |= one.table == "quantities" || one.table == "holds";
     if (!effects.writes.insert(one).second) return;
     for (const auto& base : of(one.table).bases) write({base, one.kind, one.name});

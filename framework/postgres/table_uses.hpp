@@ -25,6 +25,7 @@ class TableUses {
     std::vector<std::string> bases;      ///< of a view, or the parent of a partition
     std::vector<std::string> functions;  ///< that a view calls
     std::vector<std::string> triggers;
+    std::vector<std::string> checked_columns;  ///< by a CHECK constraint of the table or of a domain
     bool varies = false;
     bool hides_rows = false;  ///< from a locking clause, as an aggregate or a view with a subquery does
   };

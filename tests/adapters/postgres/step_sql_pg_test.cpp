@@ -182,6 +182,7 @@ TEST_F(StepStatements, AreFollowedThroughViewsFunctionsAndTriggers) {
       CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.n := 1; RETURN NEW; END';
       CREATE TRIGGER t BEFORE INSERT ON logged FOR EACH ROW EXECUTE FUNCTION log();
       CREATE TRIGGER t BEFORE INSERT ON stamped FOR EACH ROW EXECUTE FUNCTION stamp();
+      CREATE TABLE ranged (n int CHECK (n > 0), note text);
       CREATE VIEW simple AS SELECT * FROM a; CREATE VIEW calling AS SELECT look();
       CREATE VIEW hiding AS SELECT * FROM a WHERE n IN (SELECT 1); CREATE VIEW timed AS SELECT now() FROM a)");
   EXPECT_FALSE(store_->inspect("SELECT 1", false).is_plain) << "the catalog is unknown";
@@ -190,6 +191,7 @@ TEST_F(StepStatements, AreFollowedThroughViewsFunctionsAndTriggers) {
     std::string text;
     for (const auto& [holds, word] : {std::pair{effects.is_plain, "plain "},
                                       {effects.is_contained, "contained "},
+                                      {effects.is_checked, "checked "},
                                       {effects.is_lockable, "lockable "},
                                       {effects.varies, "varies "},
                                       {effects.may_see_resources, "resources "}})
@@ -210,6 +212,11 @@ TEST_F(StepStatements, AreFollowedThroughViewsFunctionsAndTriggers) {
            {"SELECT * FROM part", "plain contained lockable reads:part reads:whole "},
            {"INSERT INTO simple VALUES (1)", "plain contained writes:a writes:simple "},
            {"INSERT INTO stamped VALUES (1)", "plain contained writes:stamped "},
+           {"INSERT INTO ranged VALUES ($1)", "plain contained checked writes:ranged "},
+           {"UPDATE ranged SET n = $1", "plain contained checked writes:ranged "},
+           {"UPDATE ranged SET n = n - $1", "plain contained writes:ranged "},
+           {"UPDATE ranged SET note = $1", "plain contained writes:ranged "},
+           {"DELETE FROM ranged WHERE n = $1", "plain contained writes:ranged "},
            {"INSERT INTO logged VALUES (1)", "contained writes:a writes:logged "},
            {"DO $$ BEGIN INSERT INTO b VALUES (1); END $$", "writes:b "},
            {"SELECT pg_advisory_lock(1)", "lockable "},

@@ -57,6 +57,28 @@ TEST_F(DeferredSql, NeitherACallNorAFailureFollowsFromAWriteThatFails) {
   EXPECT_EQ(calls, 0);
 }
 
+TEST_F(DeferredSql, NoCodeRunsOnWithAValueThatACheckConstraintRejects) {
+  create("CREATE DOMAIN positive AS int CHECK (VALUE > 0)");
+  create("CREATE TABLE plans (id int, months int CHECK (months > 0))");
+  create("CREATE TABLE rates (id int, months positive)");
+  sql("kiosk", "INSERT INTO plans VALUES (0, 1)");
+  std::atomic<int> runs_with_zero = 0;
+  sell([&](Step& step, int sale) {
+    const std::array statements{"INSERT INTO plans VALUES (1, $1)", "UPDATE plans SET months = $1 WHERE id = 0",
+                                "INSERT INTO rates (months) VALUES ($1)"};
+    const int months = sale % 2;
+    try {
+      step.query(statements.at(static_cast<std::size_t>(sale) % statements.size()), months);
+    } catch (const SqlError&) {
+      return false;
+    }
+    if (months == 0) ++runs_with_zero;
+    return true;
+  });
+  EXPECT_EQ(events("kiosk", "Declined"), sales / 2);
+  EXPECT_EQ(runs_with_zero, 0);
+}
+
 TEST_F(DeferredSql, QueryAndWriteOfOneRowLoseNoUpdate) {
   create("CREATE VIEW total AS TABLE tally");
   sell([](Step& step, int sale) {
