@@ -17,5 +17,7 @@ namespace quadrille::contract {
 /// SHA-256 of canonical_text, lower-case hexadecimal.
 [[nodiscard]] std::string fingerprint(const google::protobuf::ServiceDescriptor& service);
 
+/// The canonical text of one message and of every type that it contains.
+[[nodiscard]] std::string canonical_text(const google::protobuf::Descriptor& message);
 
 }  // namespace quadrille::contract

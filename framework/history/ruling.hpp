@@ -28,7 +28,7 @@ struct Ruling {
   Rule forbids = Rule::none;
   const Fact* because = nullptr;
   const Fact* end = nullptr;  ///< of a saga that the step can end too
-  bool is_repeated = false;   ///< older code may have meant its compensation for an earlier run alone
+  bool is_repeated = false;   ///< the compensation may concern an earlier run alone
   bool nothing_to_undo = false;
   std::vector<const Fact*> to_undo{};
   bool is_partial = false;     ///< only some of the steps or items that the trigger may stand for were done

@@ -62,8 +62,8 @@ struct CallRecord {
   /// An error that its step has caught, whose text is in `answer`, or the NotYet that has followed a poll.
   Thrown thrown = Thrown::nothing;
 
-  /// The idempotency key, which is the name. Formats 3 to 8 also have calls with the key SAGA:NAME. The name of each but
-  /// a step's first one ends with its identity, which the keys of the first `shared` positions leave out.
+  /// The idempotency key, which is the name. Formats 3 to 8 also have calls with the key SAGA:NAME. The name of each
+  /// but a step's first one ends with its identity, which the keys of the first `shared` positions leave out.
   [[nodiscard]] std::string key() const {
     if (name == identity) return name;
     return saga_id + ":" + name.substr(0, position <= shared ? name.rfind(":k" + identity) : std::string::npos);

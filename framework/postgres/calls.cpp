@@ -11,7 +11,7 @@
 namespace quadrille::postgres {
 namespace {
 
-#define CALL_FIELDS                                                                                             \
+#define CALL_FIELDS                                                                                    \
   "saga_id, name, identity, step, aggregate, job, cause_id, item, position, shared, request, answer, " \
   "status, stage, handed_over, command_hash, command, answer_type, thrown"
 #define CALL_COLUMNS                                                              \
@@ -27,14 +27,14 @@ namespace {
   "to_timestamp(decided / 1000000.0) FROM (SELECT "                                                                \
   "unnest($1::text[]), unnest($2::text[]), unnest($3::text[]), unnest($4::text[]), "                               \
   "unnest($5::text[]), unnest($6::text[]), unnest($7::text[]), unnest($8::text[]), "                               \
-  "unnest($9::bigint[]), unnest($10::bigint[]), unnest($11::bytea[]), unnest($12::bytea[]), " \
-  "unnest($13::bigint[]), unnest($14::bigint[]), unnest($15::text[]::boolean[]), unnest($16::text[]), " \
-  "unnest($17::bytea[]), unnest($18::text[]), unnest($19::bigint[]), unnest($20::bigint[]), " \
-  "unnest($21::bigint[]), unnest($22::bigint[]), unnest($23::bigint[])) AS g (" CALL_FIELDS                                                                      \
+  "unnest($9::bigint[]), unnest($10::bigint[]), unnest($11::bytea[]), unnest($12::bytea[]), "                      \
+  "unnest($13::bigint[]), unnest($14::bigint[]), unnest($15::text[]::boolean[]), unnest($16::text[]), "            \
+  "unnest($17::bytea[]), unnest($18::text[]), unnest($19::bigint[]), unnest($20::bigint[]), "                      \
+  "unnest($21::bigint[]), unnest($22::bigint[]), unnest($23::bigint[])) AS g (" CALL_FIELDS                        \
   ", started, expires, sent, decided) ORDER BY saga_id, position, name ON CONFLICT (saga_id, name) DO UPDATE SET " \
-  "job = excluded.job, cause_id = excluded.cause_id, position = excluded.position, "   \
+  "job = excluded.job, cause_id = excluded.cause_id, position = excluded.position, "                               \
   "request = excluded.request, answer = excluded.answer, status = excluded.status, "                               \
-  "stage = excluded.stage, handed_over = excluded.handed_over, "                 \
+  "stage = excluded.stage, handed_over = excluded.handed_over, "                                                   \
   "command_hash = excluded.command_hash, command = excluded.command, started_at = excluded.started_at, "           \
   "first_sent_at = excluded.first_sent_at, step_time = excluded.step_time, answer_type = excluded.answer_type, "   \
   "step = excluded.step, "                                                                                         \
@@ -83,7 +83,8 @@ constexpr Statement read_unknown_calls{
     "AND (stage = " STAGE_ABANDONED " OR status = " STATUS_UNANSWERED
     " OR "
     "(started_at < to_timestamp($1::bigint / 1000000.0) AND (status = " STATUS_IN_FLIGHT " OR (" CALL_IS_VOID
-    " AND thrown > 0) OR (" CALL_HAS_ANSWER " AND NOT EXISTS (SELECT FROM "
+    " AND thrown > 0) OR (" CALL_HAS_ANSWER
+    " AND NOT EXISTS (SELECT FROM "
     "quadrille.waiting WHERE consumer = (SELECT participant FROM quadrille.identity) AND message_id = job OFFSET 0) "
     "AND NOT EXISTS (SELECT FROM quadrille.deadlines AS d WHERE d.id = CASE WHEN job ~ "
     "'^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN job::uuid END OFFSET 0))))) ORDER BY sequence LIMIT $2::bigint",

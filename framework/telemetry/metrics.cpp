@@ -32,8 +32,7 @@ const std::map<Counter, Description>& counters() {
         {"saga", "state"}}},
       {Counter::steps_done,
        {"step_done_total",
-        "Committed step runs by returned event; 'nothing' if the step returned no event, and 'overruled' if its event "
-        "broke the contract and was rolled back.",
+        "Committed step runs by returned event; 'nothing' if the step returned no event.",
         {"step", "event"}}},
       {Counter::step_retries, {"step_retries_total", "Failed step runs that will be retried.", {"reason"}, reasons}},
       {Counter::step_timeouts, {"step_timeouts_total", "Runs of a step that exceeded its timeout.", {"step"}}},

@@ -6,7 +6,7 @@ quadrille_tests(compatibility_tests IN system_test
 
 # Source code that released programs may contain. These tests need no servers.
 quadrille_tests(source_compatibility_tests IN unit_test
-  SOURCES returned_structs_test.cpp sql_type_test.cpp
+  SOURCES sql_type_test.cpp
   DEPS quadrille::testing)
 
 quadrille_tests(contract_compatibility_tests IN tools_test

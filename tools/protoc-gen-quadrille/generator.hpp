@@ -11,8 +11,8 @@ namespace quadrille {
 /// Faults as the error text that protoc prints.
 [[nodiscard]] std::string fault_text(const std::vector<contract::Fault>& faults);
 
-/// Writes `x.steps.hpp` with one base class per participant, and `x.quadrille.hpp` with the older base classes. A
-/// contract with a fault is refused with its place, its cause and the repair.
+/// Writes `x.steps.hpp` with one base class per participant. A contract with a fault is refused with its place,
+/// its cause and the repair.
 class StepsGenerator final : public google::protobuf::compiler::CodeGenerator {
  public:
   [[nodiscard]] uint64_t GetSupportedFeatures() const override { return FEATURE_PROTO3_OPTIONAL; }

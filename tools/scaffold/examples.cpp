@@ -35,7 +35,8 @@ std::vector<fs::path> files_below(const fs::path& source, const std::vector<std:
   std::vector<fs::path> paths;
   for (const auto& subfolder : subfolders)
     for (const auto& entry : fs::recursive_directory_iterator(source / subfolder))
-      if (entry.is_regular_file()) paths.push_back(entry.path().lexically_normal().lexically_relative(source.lexically_normal()));
+      if (entry.is_regular_file())
+        paths.push_back(entry.path().lexically_normal().lexically_relative(source.lexically_normal()));
   return paths;
 }
 

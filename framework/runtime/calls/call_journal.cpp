@@ -100,8 +100,7 @@ void CallJournal::check_none_is_left(const Part& part) const {
     const auto& left = calls.records[i];
     if (reached.contains(i) || left_out.contains(i)) continue;
     if (!left.stands() || is_poll_of_query(part, left)) continue;
-    if (!left.is_confirmed())
-      throw NeedsSettlement(left, "may have been applied, but the step no longer makes it");
+    if (!left.is_confirmed()) throw NeedsSettlement(left, "may have been applied, but the step no longer makes it");
     for (const auto index : reached) check_is_not_reversed(calls.records[index], left);
   }
 }

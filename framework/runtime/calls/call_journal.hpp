@@ -58,7 +58,7 @@ struct CallJournal {
   std::set<std::size_t> left_out;
   std::vector<OwedWithdrawal> withdrawals;
   bool has_refused = false;  ///< a step has returned a failure event
-  std::string reused{};  ///< the keys of stored answers that the steps got, and that no retry asks for again
+  std::string reused{};      ///< the keys of stored answers that the steps got, and that no retry asks for again
   std::optional<Outages::Wait> outage{};  ///< set if the step has failed because a provider is away
   bool waits_to_catch_up = false;         ///< see JobCalls::catch_up_wait
   bool has_call_failed_for_now = false;   ///< a call or a read has ended the step with a temporary error, or a 429

@@ -56,7 +56,7 @@ std::optional<std::vector<std::size_t>> indexes_of(const nlohmann::json& list) {
   return indexes;
 }
 
-/// Whether the first value is named like RESULT_UNSPECIFIED. Released programs expect it for an unknown name.
+/// Whether the first value is named like RESULT_UNSPECIFIED. It stands for an unknown name.
 bool begins_with_placeholder(const google::protobuf::EnumDescriptor& type) {
   constexpr std::array placeholders{"unspecified", "unknown", "undefined", "unrecogni", "unhandled", "unset", "not_set",
                                     "invalid",     "ignore",  "default",   "other",     "none",      "_no_"};

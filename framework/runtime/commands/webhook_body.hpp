@@ -11,7 +11,8 @@
 
 namespace quadrille::runtime {
 
-/// The body of a provider's request, which is JSON or a form. Places are as in NoticeOptions. Invalid input throws JsonError.
+/// The body of a provider's request, which is JSON or a form. Places are as in NoticeOptions. Invalid input throws
+/// JsonError.
 class WebhookBody {
  public:
   /// The request outlives this object.

@@ -130,11 +130,14 @@ class SettingsParser {
     return entry;
   }
 
-  /// Within the first word of a text, a '#' may begin a comment or belong to the value. Only in a URL's login is it clear.
+  /// Within the first word of a text, a '#' may begin a comment or belong to the value. Only in a URL's login is it
+  /// clear.
   void refuse_unclear_hash() const {
     const auto word = rest_of_line("\n \t");
-    if (const auto hash = word.find('#'); hash != std::string_view::npos && word.find('@', hash) == std::string_view::npos)
-      fail("the # may begin a comment or belong to the value; put a space before a comment, or put the value in quotes");
+    if (const auto hash = word.find('#');
+        hash != std::string_view::npos && word.find('@', hash) == std::string_view::npos)
+      fail(
+          "the # may begin a comment or belong to the value; put a space before a comment, or put the value in quotes");
   }
 
   /// An address such as [::1]:8080 is not a list.
@@ -174,7 +177,8 @@ class SettingsParser {
       if (at_escape(quote)) take_byte();
       value += take_byte();
     }
-    if (!take({&quote, 1})) fail(std::string("the closing quote is missing or typographic; end the value with ") + quote);
+    if (!take({&quote, 1}))
+      fail(std::string("the closing quote is missing or typographic; end the value with ") + quote);
     check_characters(value);
     return value;
   }

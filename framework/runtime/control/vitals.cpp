@@ -79,7 +79,7 @@ void Vitals::sample_gauges() const {
   instruments_.metrics.set(telemetry::Gauge::leases_current, leases_.current() ? 1 : 0);
   instruments_.metrics.set(telemetry::Gauge::recent_crashes, static_cast<double>(leases_.recent_crashes()));
   for (const auto& [check, reason] : health_.readiness().reasons)
-    if (check == "webhooks")  // the alert rules of earlier releases treat every unknown check as critical
+    if (check == "webhooks")  // a warning, whereas every other check is critical
       instruments_.metrics.set(telemetry::Gauge::webhooks_at_risk, reason == "ok" ? 0 : 1);
     else
       instruments_.metrics.set(telemetry::Gauge::health_check_failing, reason == "ok" ? 0 : 1, {check});

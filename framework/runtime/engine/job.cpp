@@ -48,7 +48,7 @@ std::vector<std::string_view> Job::keys() const {
 bool Job::was_skipped() const {
   const auto* decision = result.decision();
   if (decision == nullptr) return false;
-  if (about.is_notice) return false;  // its step runs even if it is then overruled
+  if (about.is_notice) return false;  // its step runs even if the rules forbid its event
   const auto has_run_code = [](const auto& run) { return run->objection.empty() && !run->had_nothing_to_undo; };
   return std::ranges::none_of(decision->tally.runs, has_run_code);
 }

@@ -61,8 +61,7 @@ PendingJob::PendingJob(JobSource& its_source, Engine& engine, const RetryPolicy&
                        Terms terms)
     : MessageJob(its_source, engine, retry, describe_pending(message, terms), content_of(engine, message, terms)),
       message_(std::move(message)),
-      is_gap_accepted_(terms.is_gap_accepted) {
-}
+      is_gap_accepted_(terms.is_gap_accepted) {}
 
 void PendingJob::request(RowRequest& rows) {
   if (keeps_place_in_stream(message_)) rows.streams.insert(message_.stream);
@@ -107,8 +106,7 @@ bool PendingJob::is_unchanged(JobRows& rows) const {
 bool PendingJob::has_outlived_its_wait(JobRows& rows) const {
   if (!content_.wait || content_.crash) return false;
   const auto key = index_key(sole_key());
-  return std::ranges::none_of(rows.transaction.calls().of_jobs(std::span(&key, 1), {}),
-                              may_hold_up);
+  return std::ranges::none_of(rows.transaction.calls().of_jobs(std::span(&key, 1), {}), may_hold_up);
 }
 
 bool PendingJob::is_first_after_gap(const MessageFacts& facts, JobRows& rows) const {

@@ -177,7 +177,7 @@ bool SupersededMessages::is_forbidden(Transaction& transaction, const WaitingMes
   bool has_step = false;
   for (const auto& trigger : part.read(event.type, event.payload))
     for (const auto* step : part.started_by(std::string(trigger->GetTypeName()))) {
-      if (!obeys_rules(part, *step) || !part.rules().need_facts(*step->declared)) return false;
+      if (part.orchestrates() || !part.rules().need_facts(*step->declared)) return false;
       const Cause cause{.key = part.key_for(*step, *trigger, event.stream.key),
                         .saga_id = event.saga_id,
                         .traceparent = event.traceparent};

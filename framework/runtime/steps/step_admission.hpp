@@ -26,6 +26,8 @@ class StepAdmission {
 
   [[nodiscard]] const history::Ruling& ruling() const { return ruling_; }
   [[nodiscard]] std::span<const history::Fact> facts() const { return facts_; }
+  /// Unlike verdict(), this reads nothing, and is false in a Scenario.
+  [[nodiscard]] bool is_forbidden() const { return !cause_.is_scenario && is_ruled_out(); }
   /// The scope of the step's events.
   [[nodiscard]] Scope marked(Scope scope) const;
 

@@ -134,7 +134,6 @@ class RandomRows {
                     .job = any(jobs),
                     .cause_id = text(),
                     .item = any({"", "item=1"}),
-                    .version = below(9),
                     .position = 1 + below(3),
                     .shared = below(2),
                     .request = binary(),
@@ -149,10 +148,7 @@ class RandomRows {
                     .step_time = any_time(),
                     .answer_type = any({"", "text"}),
                     .thrown = one_in(2) ? CallRecord::Thrown::nothing : static_cast<CallRecord::Thrown>(below(6))};
-    if (call.has_answer()) {
-      call.answer = binary();
-      call.rejections = below(3);
-    }
+    if (call.has_answer()) call.answer = binary();
     return noted(call);
   }
 

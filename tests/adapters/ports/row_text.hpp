@@ -93,9 +93,8 @@ struct RowText {
   static std::string of(const CallRecord& call) {
     return "\n  " + fields(call.saga_id, call.name, call.identity, call.stage, call.status.state, call.status.source,
                            call.handed_over, call.thrown, call.step, call.aggregate, call.job, call.cause_id, call.item,
-                           call.version, call.position, call.shared, call.request, call.answer, call.rejections,
-                           call.command_hash, call.command, call.started_at, call.first_sent_at, call.step_time,
-                           call.answer_type);
+                           call.position, call.shared, call.request, call.answer, call.command_hash, call.command,
+                           call.started_at, call.first_sent_at, call.step_time, call.answer_type);
   }
   static std::string of(const Quantities::Quantity& quantity) { return fields(quantity.total, quantity.held); }
   static std::string of(const Quantities::Hold& hold) {

@@ -20,21 +20,21 @@ class Booking final : public shop::payment::v1::steps::PaymentWith<shop::payment
  public:
   shop::payment::v1::AuthorizeOutcome authorize(const shop::order::v1::OrderPlaced& placed,
                                                 Step& step, const shop::payment::Payment& payment) override {
-    return right_.authorize(placed, payment, step);
+    return right_.authorize(placed, step, payment);
   }
   shop::payment::v1::LapseOutcome lapse(const v1::Timer& timer, Step& step,
                                         const shop::payment::Payment& payment) override {
-    return right_.lapse(timer, payment, step);
+    return right_.lapse(timer, step, payment);
   }
   shop::payment::v1::VoidOutcome void_(const shop::inventory::v1::StockRefused& refused,
                                        Step& step, const shop::payment::Payment& payment) override {
-    return right_.void_(refused, payment, step);
+    return right_.void_(refused, step, payment);
   }
   shop::payment::v1::CaptureOutcome capture(const shop::inventory::v1::StockReserved& reserved,
                                             Step& step, const shop::payment::Payment& payment) override {
     const std::vector<std::string> parameters{reserved.order_id()};
     static_cast<void>(step.sql("INSERT INTO public.booked (order_id) VALUES ($1)", parameters));
-    return right_.capture(reserved, payment, step);
+    return right_.capture(reserved, step, payment);
   }
 
  private:

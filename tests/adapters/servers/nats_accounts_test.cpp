@@ -59,7 +59,8 @@ TEST_F(LeafNode, ShopUsesTheStreamsOfTheHub) {
 }
 
 TEST_F(LeafNode, ParticipantInTheWrongDomainStops) {
-  ASSERT_EQ(tool({"deploy", "tests/contracts/shop", "--participant", "shipping", "--nats-url", hub_.url()}).exit_code, 0);
+  ASSERT_EQ(tool({"deploy", "tests/contracts/shop", "--participant", "shipping", "--nats-url", hub_.url()}).exit_code,
+            0);
   for (const auto* domain : {"", "edge"}) {
     const auto result = start_participant(domain);
     EXPECT_EQ(result.exit_code, 2);

@@ -89,8 +89,8 @@ TEST_F(NatsClient, DecodesTheLoginInAUrlOnce) {
 TEST_F(NatsClient, FallsBackToTheUndecodedLoginWithOneWarning) {
   const auto server = start(R"(authorization { user: ada, password: 'Xy%41\z' })");
   const auto deploy = [&](const std::string& password) {
-    return tool(
-        {"deploy", "tests/contracts/shop", "--participant", "shipping", "--nats-url", "ada:" + password + "@" + address_});
+    return tool({"deploy", "tests/contracts/shop", "--participant", "shipping", "--nats-url",
+                 "ada:" + password + "@" + address_});
   };
   for (const auto* password : {R"(Xy%41\z)", R"(Xy%41\\z)"}) {
     const auto literal = deploy(password);

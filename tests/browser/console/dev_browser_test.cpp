@@ -3,6 +3,7 @@
 #include "local_servers/embedded/probe.hpp"
 #include "support/places.hpp"
 #include "support/program.hpp"
+#include "support/shop_arguments.hpp"
 
 #include <gtest/gtest.h>
 #include <httplib.h>
@@ -16,7 +17,7 @@ namespace {
 TEST(DevConsole, OpensFromThePrintedLinkAndStartsASaga) {
   const embedded::TemporaryFolder folder;
   embedded::ChildProcess dev(
-      {.arguments = {binaries() / "quadrille", "dev", "run"}, .output = folder.path() / "output"});
+      {.arguments = with_shop({binaries() / "quadrille", "dev", "run"}), .output = folder.path() / "output"});
   std::string output;
   ASSERT_TRUE(embedded::await(
       [&] {

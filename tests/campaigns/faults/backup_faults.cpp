@@ -5,8 +5,8 @@
 namespace quadrille::chaos {
 
 Answer run_recover(Scene& scene, std::vector<std::string> arguments) {
-  arguments.insert(arguments.begin(), {"recover", "tests/contracts/shop", "tests/support/bookkeeper", "--apply", "--nats-url",
-                                       scene.system().nats().url()});
+  arguments.insert(arguments.begin(), {"recover", "tests/contracts/shop", "tests/support/bookkeeper", "--apply",
+                                       "--nats-url", scene.system().nats().url()});
   for (const auto* participant : participants)
     arguments.insert(arguments.end(), {"--database-url", scene.database(participant)});
   return tool(std::move(arguments));

@@ -17,8 +17,7 @@ namespace quadrille {
 namespace {
 
 void expect_no_shop(const std::string& script) {
-  static const std::regex shop(
-      R"(\bshop\b|--orchestrated|--no-stock|checkout|inventory|StockReserved|PaymentVoided|Authorize\b|Capture\b)");
+  static const std::regex shop(R"(\bshop\b|checkout|inventory|StockReserved|PaymentVoided|Authorize\b|Capture\b)");
   const auto answer = docs::shell(script);
   EXPECT_EQ(answer.exit_code, 0) << script << "\n" << answer.output;
   std::istringstream lines(answer.output);
@@ -57,20 +56,6 @@ TEST(Help, OfNoCommandNamesTheShopOrShowsTheParsersNotation) {
 TEST(Help, InTheManualAndTheCompletionDoesNotNameTheShop) {
   expect_no_shop("quadrille manual --format markdown");
   expect_no_shop("quadrille completion");
-}
-
-TEST(ShopFlags, AreAccepted) {
-  EXPECT_THAT(dev_run_without_programs({"--orchestrated", "--no-stock"}).output,
-              ::testing::HasSubstr("orchestrated-checkout; build it first"));
-  EXPECT_EQ(docs::shell("tools/demo --shop --help").exit_code, 0);
-}
-
-TEST(ShopFlags, OrchestratedExcludesOtherPrograms) {
-  for (const std::string other : {"--project", "--service"}) {
-    const auto answer = dev_run_without_programs({"--orchestrated", other, "."});
-    EXPECT_EQ(answer.exit_code, 2);
-    EXPECT_THAT(answer.output, ::testing::HasSubstr(other + " excludes --orchestrated"));
-  }
 }
 
 TEST(DevRun, WithoutProgramsAsksForAProject) {

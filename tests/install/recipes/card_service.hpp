@@ -6,12 +6,12 @@
 
 namespace webshop::payment {
 
-/// The example's payment participant with a card provider, in the older form that refunds the standing calls.
+/// The example's payment participant with a card provider, which refunds a charge by its order.
 struct CardService final : v1::steps::PaymentWith<Payment> {
   quadrille::Provider bank{"bank"};
 
   v1::ChargeOutcome charge(const order::v1::OrderPlaced& order, Step& step) override {
-    const auto charge = bank.post_form(step, "/charges", {{"account", order.account()}, {"cents", order.cents()}});
+    const auto charge = bank.post_form(step, "/charges", {{"order", step.key()}, {"cents", order.cents()}});
     v1::ChargeOutcome outcome;
     if (!charge.is_declined()) {
       outcome.mutable_charged()->set_item(order.item());
@@ -24,10 +24,7 @@ struct CardService final : v1::steps::PaymentWith<Payment> {
 
   v1::PaymentRefunded refund(const v1::PaymentCharged& charged, Step& step,
                              const shipping::v1::ShipmentRefused& refused) override {
-    for (const auto& charge : step.standing_calls("Charge")) {
-      if (charge.answer.starts_with("declined")) continue;
-      bank.post_form(step, "/refunds", {{"charge", nlohmann::json::parse(charge.answer).at("id")}});
-    }
+    bank.post_form(step, "/refunds", {{"order", step.key()}});
     return quadrille::from<v1::PaymentRefunded>(charged, refused);
   }
 };

@@ -11,8 +11,8 @@
 
 #include <atomic>
 #include <csignal>
+#include <map>
 #include <mutex>
-#include <set>
 #include <thread>
 
 namespace recipes {
@@ -33,7 +33,7 @@ class ProviderRecipe : public testing::Test {
       ++calls;
       response.status = status == lost_response ? 200 : status.load();
       const auto id = "id of " + request.get_header_value("Idempotency-Key");
-      if (response.status == 200) effects_.insert(id);
+      if (response.status == 200) effects_[id] = request.get_param_value("order");
       if (status == 200) response.set_content(nlohmann::json{{"id", id}}.dump(), "application/json");
       if (status == lost_response)
         response.set_content_provider(1, "text/plain",
@@ -41,7 +41,7 @@ class ProviderRecipe : public testing::Test {
     });
     server_.Post("/refunds", [this](const httplib::Request& request, httplib::Response&) {
       const std::scoped_lock lock(mutex_);
-      effects_.erase(request.get_param_value("charge"));
+      std::erase_if(effects_, [&](const auto& charge) { return charge.second == request.get_param_value("order"); });
     });
     server_.set_keep_alive_max_count(1);  // or stop() would wait for an idle connection
     url_ = "http://127.0.0.1:" + std::to_string(server_.bind_to_any_port("127.0.0.1"));
@@ -75,7 +75,7 @@ class ProviderRecipe : public testing::Test {
 
  private:
   std::mutex mutex_;
-  std::set<std::string> effects_;
+  std::map<std::string, std::string> effects_;  ///< the order of each
   std::string url_;
   httplib::Server server_;
   std::jthread thread_;

@@ -86,7 +86,6 @@ class RecordingTransaction final : public Transaction, private HistoryStore {
   Events all_events(std::uint64_t) override { return {}; }
   std::map<std::string, TimePoint> find_sagas(const std::string&) override { return {}; }
   std::map<std::uint64_t, std::uint64_t> archived_keys(std::uint64_t) override { return {}; }
-  std::vector<std::string> command_keys(const std::string&, const std::string&) override { return {}; }
 
   std::unique_ptr<Transaction> inner_;
   RecordingStore::Committed& committed_;

@@ -128,11 +128,7 @@ class CourseParticipant final : public quadrille::Participant {
 
   const google::protobuf::ServiceDescriptor& contract() const override { return service_; }
   std::string_view fingerprint() const override { return fingerprint_; }
-  std::unique_ptr<quadrille::Aggregate> new_aggregate() const override {
-    auto aggregate = std::make_unique<Recorded>();
-    aggregate->steps_obey_rules = true;
-    return aggregate;
-  }
+  std::unique_ptr<quadrille::Aggregate> new_aggregate() const override { return std::make_unique<Recorded>(); }
 
   std::unique_ptr<Message> handle(int index, const Message& trigger, const quadrille::Aggregate& aggregate,
                                   quadrille::Step& step) override {
@@ -148,7 +144,7 @@ class CourseParticipant final : public quadrille::Participant {
           outcome->GetReflection()->MutableMessage(outcome.get(), rpc.output_type()->field(second ? 1 : 0));
         return outcome;
       };
-    return runtime_of(step).step_runner()->run({.outcome = prototype}, trigger, step, code);
+    return runtime_of(step).step_runner().run({.outcome = prototype}, trigger, step, code);
   }
 
  private:

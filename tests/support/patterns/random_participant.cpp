@@ -51,7 +51,6 @@ class RandomOrchestrator final : public OfContract<Orchestrator> {
     return command;
   }
   void fold_of(int, const pb::Message&, pb::Message&) const override {}
-  bool takes_only_set_fields() const override { return true; }
 };
 
 class RandomParticipant final : public OfContract<Participant> {
@@ -65,7 +64,7 @@ class RandomParticipant final : public OfContract<Participant> {
   runtime::MessagePtr handle(int index, const pb::Message& input, const Aggregate&, Step& step) override {
     using detail::Signature;
     const auto* undone_type = event_undone_by(declared_.steps.at(index));
-    auto& runner = *runtime_of(step).step_runner();
+    auto& runner = runtime_of(step).step_runner();
     bool is_first = true;  // a compensation is called for each event that it undoes, and writes one row for all
     const auto code = [&](Signature signature, const pb::Message* undone) -> runtime::MessagePtr {
       if (signature != (undone_type == nullptr ? Signature::trigger : Signature::undone_and_trigger)) {
@@ -79,7 +78,6 @@ class RandomParticipant final : public OfContract<Participant> {
 
  private:
   struct NoState final : Aggregate {
-    NoState() { steps_obey_rules = true; }
     void apply(const pb::Message&) override {}
   };
 

@@ -1,6 +1,6 @@
 #include "system/debugging/mutant.hpp"
 
-#include "quadrille/outside.hpp"
+#include "quadrille/error.hpp"
 
 #include <cstdlib>
 #include <iostream>
@@ -25,7 +25,7 @@ void shop::check_risk(quadrille::Step& step) {
   const auto row =
       step.sql("SELECT 'private' || '-row' || random(), NULL, $1::text, repeat('x', $2::integer)", parameters).at(0);
   const auto request = (planted("request") ? "rate " : "score ") + row.at(0).value_or("") + row.at(1).value_or(" null");
-  const double score = step.outside(request, [&](const std::string& key) {
+  const double score = step.call(request, [&](const std::string& key) {
     if (variable("QUADRILLE_DATABASE_URL").empty()) forbidden_call(key);
     if (step.key() == "risk-timeout") throw quadrille::Unknown("the risk service");
     return 0.1;

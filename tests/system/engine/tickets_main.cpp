@@ -62,7 +62,7 @@ Event perform(const std::string& name, Step& step) {
   for (std::string word; words >> word;) {
     if (word == name + ":starve") no_threads.emplace();
     if (word == name + ":note") note("calls", step.key());  // a call that the framework cannot see
-    if (word == name + ":call") note("calls", step.idempotency_key());
+    if (word == name + ":call") note("calls", step.call("key", [](const std::string& key) { return key; }));
     if (word == name + ":refused")
       step.call("charge", [&](const std::string&) {
         if (!released()) throw quadrille::Error(quadrille::Disposition::park, "400");

@@ -80,8 +80,8 @@ TEST_F(Outputs, EveryPictureParsesInTheFormatOfItsExtension) {
        Replacements{{".svg", "xml"}, {".graphml", "xml"}, {".mmd", "mermaid"}, {".dot", "dot"}}) {
     auto& files = pictures[reader];
     for (const auto* view : {"saga", "services", "event:StockReserved"})
-      expect_answer(tool({"graph", "tests/contracts/shop", "--view", view, "-o", files.emplace_back(at(view + extension))}),
-                    0);
+      expect_answer(
+          tool({"graph", "tests/contracts/shop", "--view", view, "-o", files.emplace_back(at(view + extension))}), 0);
     expect_answer(
         tool({"graph", contracts, "--view", "finding:QDR178", "-o", files.emplace_back(at("finding" + extension))}), 0);
     if (extension == ".graphml") continue;

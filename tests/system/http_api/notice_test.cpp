@@ -258,19 +258,19 @@ TEST_F(Notices, FormsMeanTheSameAsJson) {
   EXPECT_EQ(stored().at(0).stream.key, "pay_7");
 }
 
-TEST_F(Notices, OlderWebhookRoutesReadFormsAndArraysAndStillRefuseEarlyOnes) {
+TEST_F(Notices, ReadAnIdFromAFormAndFromOneElementOfAnArray) {
   const auto verify = quadrille::hmac_signature(key_, "X-Signature");
-  edge_.webhook<TransferNotice>("/form", "Book", {.id = "sale_id", .verify = verify});
-  edge_.webhook<TransferNotice>("/array", "Book", {.id = "items.1.id", .data = "items.1", .verify = verify});
+  edge_.notice<TransferNotice>("/form", "Book", {.id = "sale_id", .verify = verify});
+  edge_.notice<TransferNotice>("/array", "Book", {.id = "items.1.id", .data = "items.1", .verify = verify});
   start();
   const auto* const array = R"({"items": [{}, {"id": 7, "sale_id": "2"}]})";
-  EXPECT_EQ(deliver("/array", array).status, 404);
   EXPECT_EQ(deliver("/array", R"({"items": [{}]})").status, 400);
   open_sale("1");
   open_sale("2");
   EXPECT_EQ(post("/array", array, {{"X-Signature", "wrong"}}).status, 401);
-  EXPECT_EQ(deliver("/form", "sale_id=1", "application/x-www-form-urlencoded").status, 201);
-  EXPECT_EQ(deliver("/array", array).status, 201);
+  EXPECT_EQ(deliver("/form", "sale_id=1", "application/x-www-form-urlencoded").status, 200);
+  EXPECT_EQ(deliver("/array", array).status, 200);
+  EXPECT_EQ(stored().size(), 2U);
 }
 
 TEST_F(Notices, FaultyDeclarationStopsTheStart) {

@@ -7,7 +7,6 @@
 #include "runtime/outbox/polling_source.hpp"
 #include "runtime/service/service.hpp"
 #include "stall.steps.hpp"
-#include "stall.steps.hpp"
 #include "support/temporary_database.hpp"
 
 #include <httplib.h>

@@ -10,7 +10,7 @@ class CachedAnswer : public ScriptedSales {
  protected:
   void run(Code code) {
     create("CREATE TABLE taxes (town text PRIMARY KEY, percent int)");
-    Scripted<kiosk::steps::Kiosk> service;
+    Scripted service;
     service.on_charge = std::move(code);
     Runtime runtime(service, settings_of(0, embedded::free_port()));
     runtime.start();

@@ -74,10 +74,12 @@ TEST_F(RealDesigns, PaymentByWebhook) {
   });
   ASSERT_TRUE(records("checkout", "Paid|Expired", sagas));
   const auto paid = events("checkout", "Paid");
-  EXPECT_EQ(sql("checkout", "SELECT count(*) FROM quadrille.events WHERE type = 'seats.Expired' AND key::int % 5 <> 0"), 0);
+  EXPECT_EQ(sql("checkout", "SELECT count(*) FROM quadrille.events WHERE type = 'seats.Expired' AND key::int % 5 <> 0"),
+            0);
   // A payment that has lost its race is parked, so that an operator refunds it.
   const auto late = sagas - sagas / 10 - paid;
-  EXPECT_TRUE(eventually([&] { return sql("checkout", "SELECT count(*) FROM quadrille.waiting WHERE stuck") == late; }));
+  EXPECT_TRUE(
+      eventually([&] { return sql("checkout", "SELECT count(*) FROM quadrille.waiting WHERE stuck") == late; }));
   sql("checkout", "DELETE FROM quadrille.waiting WHERE stuck");
   expect_all_ended("hall", "Sold|Freed");
   EXPECT_EQ(total("hall", "seats"), 2000 - 2 * paid);

@@ -120,7 +120,7 @@ class OutsideWriter : public ScriptedSales {
 
   std::array<Code, 100> codes_;
   int sold_ = 0;
-  Scripted<kiosk::steps::Kiosk> service_;
+  Scripted service_;
   std::unique_ptr<Runtime> runtime_;
   std::unique_ptr<pqxx::connection> import_;
   std::unique_ptr<pqxx::connection> rival_;

@@ -59,7 +59,7 @@ struct KioskOverHttp : kiosk::Kiosk {
 quadrille::Edge fair_routes() {
   auto edge = route<fair::OrderTickets>("Order");
   edge.notice<fair::ConfirmVisit>("/confirmed", "Confirm",
-                                   {.id = "id", .data = "data", .verify = [](const auto&) { return true; }});
+                                  {.id = "id", .data = "data", .verify = [](const auto&) { return true; }});
   return edge;
 }
 

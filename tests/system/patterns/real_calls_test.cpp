@@ -74,7 +74,8 @@ TEST_F(RealCalls, TheLedgerMatchesTheSagasDespiteLostAnswersAndKills) {
   EXPECT_THAT(provider_.violations([&](const std::string& key) {
     return sql("fair",
                "SELECT count(*) FROM quadrille.calls c JOIN quadrille.events e ON e.key = c.aggregate COLLATE \"C\" "
-               "WHERE type = 'fair.Confirmed' AND name = '" + key + "'") > 0
+               "WHERE type = 'fair.Confirmed' AND name = '" +
+                   key + "'") > 0
                ? SagaState::completed
                : SagaState::cancelled;
   }),

@@ -2,6 +2,7 @@
 #include "local_servers/embedded/child_process.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "support/places.hpp"
+#include "support/shop_arguments.hpp"
 
 #include <gtest/gtest.h>
 #include <httplib.h>
@@ -55,7 +56,7 @@ class Dev : public ::testing::Test {
 };
 
 TEST_F(Dev, RunsTheShopTakesAnOrderAndLeavesNothingBehind) {
-  auto process = start({"dev", "run"});
+  auto process = start(with_shop({"dev", "run"}));
   ASSERT_TRUE(await("Ctrl-C stops everything")) << output();
   const auto order = find("HTTP +(http://[0-9.:]+)  \\(order\\)");
   const auto nats_port = std::stoi(find("NATS +nats://127.0.0.1:([0-9]+)"));
@@ -81,9 +82,9 @@ TEST_F(Dev, RunsTheShopTakesAnOrderAndLeavesNothingBehind) {
 }
 
 TEST_F(Dev, RunsTheShopThatIsConducted) {
-  auto process = start({"dev", "run", "--orchestrated"});
+  auto process = start(with_shop({"dev", "run"}, "orchestrated-", {"checkout", "till", "shelf", "parcels"}));
   ASSERT_TRUE(await("Ctrl-C stops everything")) << output();
-  httplib::Client client(find("curl -i (http://[0-9.:]+)/checkouts"));
+  httplib::Client client(find("HTTP +(http://[0-9.:]+)  \\(checkout\\)"));
   client.set_read_timeout(60);
   const auto accepted =
       client.Post("/checkouts", {{"Idempotency-Key", "1"}},
@@ -101,7 +102,7 @@ TEST_F(Dev, RunsTheShopThatIsConducted) {
 }
 
 TEST_F(Dev, TellsWhatRunsWhatHappenedAndWhatMayBeDeployed) {
-  auto process = start({"dev", "run"});
+  auto process = start(with_shop({"dev", "run"}));
   ASSERT_TRUE(await("Ctrl-C stops everything")) << output();
   const auto nats = "nats://" + find("NATS +nats://([0-9.:]+)");
   httplib::Client client(find("HTTP +(http://[0-9.:]+)  \\(order\\)"));
@@ -154,7 +155,7 @@ TEST_F(Dev, GoesOnWithANamedFolder) {
   const auto data = folder_.path() / "data";
   for (int round = 0; round < 2; ++round) {
     fs::remove(folder_.path() / "output");
-    auto process = start({"dev", "--folder", data.string()});
+    auto process = start(with_shop({"dev", "--folder", data.string()}));
     ASSERT_TRUE(await("Ctrl-C stops everything")) << output();
     if (round == 0) {  // and says so where a server dies by itself
       pid_t postmaster = 0;
@@ -168,7 +169,7 @@ TEST_F(Dev, GoesOnWithANamedFolder) {
 }
 
 TEST_F(Dev, StartsAClusterWhereTheDeployedStreamsCanHaveThreeReplicas) {
-  auto process = start({"dev", "--cluster"});
+  auto process = start(with_shop({"dev", "--cluster"}));
   ASSERT_TRUE(await("Ctrl-C stops everything")) << output();
   const auto nats = find("NATS +([^\n]+)");
   EXPECT_EQ(std::ranges::count(nats, ','), 2) << nats;

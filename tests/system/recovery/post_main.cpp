@@ -26,11 +26,11 @@ void wait_while_slow() {
     std::this_thread::sleep_for(std::chrono::milliseconds(50));
 }
 
-void call_provider(const std::string& name, Step& step, const std::string& email) {
+void call_provider(const std::string& name, const std::string& email, Step& step) {
   const std::filesystem::path folder = std::getenv("POST_FOLDER");
   if (std::filesystem::exists(folder / (name + " " + step.key())))
     throw quadrille::Error(quadrille::Disposition::park, "cannot reach " + email);
-  static_cast<void>(step.outside("write to " + email, [&](const std::string& key) {
+  static_cast<void>(step.call("write to " + email, [&](const std::string& key) {
     std::ofstream(folder / "calls", std::ios::app) << key + "\n";
     return "sent to " + email;
   }));

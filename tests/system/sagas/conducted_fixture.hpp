@@ -2,6 +2,7 @@
 
 #include "local_servers/dev/system.hpp"
 #include "local_servers/embedded/probe.hpp"
+#include "load/shop_opening.hpp"
 #include "support/places.hpp"
 #include "support/shared_postgres.hpp"
 

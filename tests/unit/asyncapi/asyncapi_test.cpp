@@ -42,8 +42,8 @@ TEST_F(AsyncApi, DocumentsOfOneTitleAreOneService) {
 
 TEST_F(AsyncApi, ExportOfTheShopHasTheSameServiceGraph) {
   for (const std::string name : {"order", "payment", "inventory", "shipping"})
-    expect_answer(tool({"export", "tests/contracts/shop", "--format", "asyncapi", "--of", name, "-o", at(name + ".json")}),
-                  0);
+    expect_answer(
+        tool({"export", "tests/contracts/shop", "--format", "asyncapi", "--of", name, "-o", at(name + ".json")}), 0);
   std::istringstream lines(tool({"graph", at(""), "--format", "dot"}).output);
   std::string between_services;
   for (std::string line; std::getline(lines, line);)

@@ -43,8 +43,8 @@ inline std::string file_of(const contract::Location& at) { return at.file.substr
 inline std::string rows(const std::vector<checker::Finding>& findings) {
   std::string text;
   for (const auto& one : findings) {
-    text += row(one.code, name_of(one.severity), file_of(one.location), one.saga, one.about, one.message,
-                "|", one.hint);
+    text +=
+        row(one.code, name_of(one.severity), file_of(one.location), one.saga, one.about, one.message, "|", one.hint);
     for (const auto& station : one.witness) text += row(" >", station.label, file_of(station.location));
   }
   return text;

@@ -55,35 +55,26 @@ step_mistake(other_code_without_kind "Complete in purchase.proto:[0-9]+: declare
 step_mistake(undone_with_state Take_the_trigger_instead_of_the_undone_event)
 step_mistake(call_of_the_base private)
 step_mistake(no_mistake "")
-compile_with(older_forms_are_silent older_forms "" -Werror=deprecated-declarations)
-block()
-  set(flags ${project_arguments})  # the macro changes the precompiled headers
-  compile_with(older_forms_warn_on_request older_forms
-    "replaced by steps::Shipping in purchase.steps.hpp.*replaced by step.call" -DQUADRILLE_WARN_DEPRECATED)
-endblock()
 
 set(unsound ${PROJECT_SOURCE_DIR}/tests/unit/short/unsound)
 file(GLOB designs ${unsound}/*.proto)
 quadrille_contract(unsound_contract PROTOS ${designs} IMPORT_DIR ${unsound})
-add_library(older_classes_accept_unsound_designs OBJECT unsound_designs.cpp)
-target_link_libraries(older_classes_accept_unsound_designs PRIVATE quadrille::api unsound_contract)
 target_link_libraries(compile_fail_short_steps PRIVATE unsound_contract)
-add_dependencies(quick-tests older_classes_accept_unsound_designs)
 compile_with(unsound_designs unsound_designs "add leaves_open: .*Busy.*refunds.proto:14: .*remove passes_on.*fan out in a step of its own\
 .*remove or rename that field of Refunded.*make Refunded the first" -DUNSOUND)
 string(REPEAT " error: .*" 6 more_than_one_each)
 set_tests_properties(CompileFail.unsound_designs PROPERTIES FAIL_REGULAR_EXPRESSION "${more_than_one_each}")
 compile_with(unfilled_data unsound_designs "nothing fills Basket.cents.*rename Buy.amount to cents" -DUNFILLED)
 
-# These concern the older classes, orchestration and rarer mistakes, and run only with tools/test --all.
-foreach(name missing_step undeclared_event missing_apply publish older_forms_warn_on_request older_forms_are_silent unfilled_data
+# These concern orchestration and rarer mistakes, and run only with tools/test --all.
+foreach(name missing_step undeclared_event missing_apply publish unfilled_data
              no_step_in_object no_step_in_runtime no_step_in_test code_for_the_end other_code_without_kind undone_with_state
              call_of_the_base unsound_designs)
   set_tests_properties(CompileFail.${name} PROPERTIES LABELS full)
 endforeach()
 
 # Each public header compiles alone, with nothing but what services may see.
-foreach(header edge error from generated history orchestrator outside participant quadrille rerun result routes run step step_hooks testing)
+foreach(header edge error from history orchestrator participant quadrille rerun result routes run step testing)
   file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/alone_${header}.cpp CONTENT "#include \"quadrille/${header}.hpp\"\n")
   list(APPEND alone ${CMAKE_CURRENT_BINARY_DIR}/alone_${header}.cpp)
 endforeach()
@@ -91,4 +82,4 @@ add_library(public_headers_alone OBJECT ${alone})
 target_link_libraries(public_headers_alone PRIVATE quadrille::api)
 set_target_properties(public_headers_alone PROPERTIES QUADRILLE_PROFILE plain)  # a precompiled header would hide a missing include
 quadrille_warnings(public_headers_alone)
-add_dependencies(quick-tests project-headers public_headers_alone)
+add_dependencies(quick-tests unsound_contract project-headers public_headers_alone)

@@ -1,10 +1,8 @@
-// Without a macro this compiles: the older base classes accept every design, and code may fill a saga's data.
+// Without a macro this compiles: code may fill a saga's data.
 #include "bounded_pivot.steps.hpp"
 #include "ledger_of_refunds.steps.hpp"
 #include "refund_fans_out.steps.hpp"
 #include "relayed_amount.steps.hpp"
-#include "relayed_amount.steps.hpp"
-#include "unfilled_data.steps.hpp"
 #include "unfilled_data.steps.hpp"
 #include "voucher_first.steps.hpp"
 
@@ -15,7 +13,6 @@ struct RefundFansOut : fan::steps::Payment {};
 struct RelayedAmount : relay::steps::Payment {};
 struct VoucherFirst : opt::steps::Payment {};
 #endif
-struct OlderPayment : relay::steps::Payment {};
 
 struct Sale : unfilled::steps::Sale {
 #ifndef UNFILLED
@@ -27,4 +24,4 @@ struct Sale : unfilled::steps::Sale {
 #endif
 };
 
-int main(int argc, char** argv) { return quadrille::run<Sale, unfilled::SaleSteps>(argc, argv); }
+int main(int argc, char** argv) { return quadrille::run<Sale>(argc, argv); }

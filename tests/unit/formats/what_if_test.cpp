@@ -17,8 +17,8 @@ class WhatIf : public InputFiles {
 TEST_F(WhatIf, StepThatWasNotRunDoesNotCountAsTheSame) {
   expect_answer(tool({"case", "what-if", "--file", recording_, "--participant", program("payment")}), 2,
                 {"0 the same", "1 could not be run", "lacks its trigger"});
-  expect_answer(tool({"case", "export", "--saga", "s", "--file", recording_, "--contracts", "tests/contracts/shop", "-o",
-                      at("s.case")}),
+  expect_answer(tool({"case", "export", "--saga", "s", "--file", recording_, "--contracts", "tests/contracts/shop",
+                      "-o", at("s.case")}),
                 0);
   expect_answer(tool({"case", "run", at("s.case"), "--participant", program("payment")}), 2, {"lacks its trigger"});
 }

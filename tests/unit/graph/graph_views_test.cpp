@@ -352,7 +352,8 @@ TEST_F(GraphViews, BadRequestsNameTheChoices) {
   expect_answer(graph({"--view", "service:cart:0"}), 2, {"the depth is a number from 1"});
   expect_answer(graph({"--view", "upstream:Lost"}), 2, {"no contract declares such an event"});
   expect_answer(graph({"--messages"}), 2, {"--messages needs --format"});
-  expect_answer(tool({"graph", "tests/contracts/shop", "--view", "overview", "--group-by", "domain"}), 2, {"info.tags"});
+  expect_answer(tool({"graph", "tests/contracts/shop", "--view", "overview", "--group-by", "domain"}), 2,
+                {"info.tags"});
 }
 
 }  // namespace

@@ -214,8 +214,8 @@ TEST_F(BranchingCalls, ADeclineAfterAChargeThatThrowsItsRefusalDoesNotBookIt) {
   service_.on_give = [&](Step& step, std::int64_t) {
     service_.ask(step, "charge", "gift", 100);
     try {
-      static_cast<void>(step.call(
-          "ship", [&](const std::string&) { return funded ? true : throw Error(Disposition::park, "400"); }));
+      static_cast<void>(
+          step.call("ship", [&](const std::string&) { return funded ? true : throw Error(Disposition::park, "400"); }));
     } catch (const Error&) {
       service_.reverse(step, "gift");
       throw;

@@ -73,9 +73,7 @@ class PlainSteps final : public quadrille::Participant {
   [[nodiscard]] const google::protobuf::ServiceDescriptor& contract() const override { return service_; }
   [[nodiscard]] std::string_view fingerprint() const override { return fingerprint_; }
   [[nodiscard]] std::unique_ptr<quadrille::Aggregate> new_aggregate() const override {
-    auto aggregate = std::make_unique<Stateless>();
-    aggregate->steps_obey_rules = true;
-    return aggregate;
+    return std::make_unique<Stateless>();
   }
 
   [[nodiscard]] std::unique_ptr<Message> handle(int index, const Message& trigger,
@@ -85,7 +83,7 @@ class PlainSteps final : public quadrille::Participant {
     const auto prototype = types_.new_message(declared.output);
     quadrille::detail::StepCode code;
     if (!declared.passes_on) code.call = [&](auto&&...) { return outcome_of(declared, step); };
-    return runtime_of(step).step_runner()->run({.outcome = prototype.get()}, trigger, step, code);
+    return runtime_of(step).step_runner().run({.outcome = prototype.get()}, trigger, step, code);
   }
 
  private:
@@ -137,7 +135,6 @@ class PlainOrchestrator final : public quadrille::Orchestrator {
     return types_.new_message(std::string(service_.method(rpc)->input_type()->full_name()));
   }
   void fold_of(int /*rpc*/, const Message& /*reply*/, Message& /*context*/) const override {}
-  [[nodiscard]] bool takes_only_set_fields() const override { return true; }
 
   PlainTypes& types_;
   const quadrille::contract::Orchestration saga_;

@@ -98,7 +98,6 @@ struct Lead final : InTrial<quadrille::Orchestrator> {
     return std::make_unique<quadrille::SagaInstance>(trial.create("Data"));
   }
   Outcome new_says() const override { return trial.create("LeadProgress"); }
-  bool takes_only_set_fields() const override { return true; }
   void begin_with(const pb::Message& command, pb::Message& data) const override {
     quadrille::copy_fields(command, data);
   }
@@ -113,7 +112,6 @@ struct Lead final : InTrial<quadrille::Orchestrator> {
 struct Booker final : InTrial<quadrille::Participant> {
   using InTrial::InTrial;
   struct NoState final : quadrille::Aggregate {
-    NoState() { steps_obey_rules = true; }
     void apply(const pb::Message&) override {}
   };
   std::unique_ptr<quadrille::Aggregate> new_aggregate() const override { return std::make_unique<NoState>(); }
@@ -124,10 +122,9 @@ struct Booker final : InTrial<quadrille::Participant> {
     const std::string number(1, rpc.name().back());
     const bool undoes = rpc.name().front() == 'U';
     const auto done = trial.create("Done" + number);
-    auto& runner = *runtime_of(step).step_runner();
+    auto& runner = runtime_of(step).step_runner();
     const auto code = [&](Signature signature, const pb::Message* undone) -> Outcome {
-      if (signature != (undoes ? Signature::undone : Signature::trigger))
-        return runner.note_no_code(), nullptr;
+      if (signature != (undoes ? Signature::undone : Signature::trigger)) return runner.note_no_code(), nullptr;
       const auto& source = undone != nullptr ? *undone : trigger;
       const auto cents = source.GetReflection()->GetUInt32(
           source, source.GetDescriptor()->FindFieldByName(undone != nullptr ? "booked" : "cents"));
@@ -142,8 +139,7 @@ struct Booker final : InTrial<quadrille::Participant> {
   /// Returns the reply as text. Only a pivot and a step whose call stands are ever repaired.
   std::string book(quadrille::Step& step, const std::string& number, bool undoes, std::uint32_t cents) {
     const auto account = step.key() + number;
-    const auto dice =
-        std::hash<std::string>()(account + "/" + std::to_string(trial.seed)) % 16;
+    const auto dice = std::hash<std::string>()(account + "/" + std::to_string(trial.seed)) % 16;
     const auto echo = trial.random() % 2 == 0 ? " cents: " + std::to_string(cents) : "";
     if (trial.random() % 4 == 0) throw std::runtime_error("a passing fault");
     if (!undoes && (trial.design.pivot != std::stoul(number) || !trial.is_repaired)) {
@@ -166,8 +162,7 @@ const pb::FileDescriptor& checked_contract(Trial& trial) {
   const quadrille::embedded::TemporaryFolder folder;
   std::ofstream(folder.path() / "amounts.proto") << trial.design.text;
   const Contracts contracts({folder.path()}, {});
-  for (const auto& finding : check(contracts))
-    EXPECT_EQ(finding.severity, Severity::note) << finding.message;
+  for (const auto& finding : check(contracts)) EXPECT_EQ(finding.severity, Severity::note) << finding.message;
   pb::FileDescriptorProto completed;
   contracts.pool().FindFileByName("amounts.proto")->CopyTo(&completed);
   trial.factory.SetDelegateToGeneratedFactory(true);

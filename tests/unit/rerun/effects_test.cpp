@@ -68,24 +68,6 @@ TEST_F(RerunEffects, OnlyASmallerTakeInPlaceOfAGrantedOneIsSure) {
   EXPECT_EQ(guess("effect { function: 'release' argument: 'a' }", {one}), "granted?");
 }
 
-TEST_F(RerunEffects, ACompensationWasEarlyUnlessItsOwnStepHasAnEvent) {
-  namespace rerun = quadrille::rerun;
-  const Rerunner payment(payment_);
-  const auto item = [&](const std::string& step, std::size_t events) {
-    rerun::Item made;
-    if (!step.empty()) made.run.emplace().step = &payment.part().step(step);
-    made.recorded.resize(events);
-    return made;
-  };
-  const auto had_event_to_undo = [&](const rerun::Item& earlier) {
-    rerun::Plan plan;
-    plan.items = {item("", 1), earlier, item("Refund", 1)};
-    return rerun::watch_for(payment.part(), plan, *plan.items.back().run, {}).had_event_to_undo;
-  };
-  EXPECT_TRUE(had_event_to_undo(item("Charge", 1)));
-  EXPECT_FALSE(had_event_to_undo(item("Charge", 0)));
-}
-
 TEST_F(RerunEffects, OnlyCommittedWritesInAnotherOrderChangeATable) {
   namespace rerun = quadrille::rerun;
   const Rerunner payment(payment_);
@@ -154,8 +136,6 @@ TEST_F(RerunEffects, ANewCallGetsAnEmptyAnswerOnlyForATest) {
       "Ship different: Shipped -> Shipped | + outside(name) | + outside(count) | unchecked the answer to a new call; "
       "the test gives it an empty one, which you can replace in .outside()");
   EXPECT_EQ(text, "{}");
-  shipping_.on_ship = {[](Step& step) { return !step.idempotency_key().empty(); }};
-  EXPECT_TRUE(ship_.run(one).run().at(0).stopped()) << "the step would call the real system with the key";
 }
 
 TEST_F(RerunEffects, AFailureIsNewRepairedOrTheSame) {

@@ -40,17 +40,6 @@ TEST_F(IncompleteCase, WithoutRecordsGrantsATakeUnlessTheStepHasRefused) {
             "Ship same: an error -> an error | throws no carrier" + no_record_);
 }
 
-TEST_F(IncompleteCase, ReportsTheRecordedOutcomeOnlyIfTheStepHasAskedForIt) {
-  const auto one = without_records(record());
-  quadrille::rerun::Rerunner rerunner(shipping_);
-  EXPECT_FALSE(rerunner.run(one).run().at(0).has_outcome());
-  shipping_.on_ship = {[](Step& step) {
-    return step.outside<google::protobuf::Message>([](const std::string&) { return false; },
-                                                   [](const auto&) { return true; });
-  }};
-  EXPECT_THAT(rerunner.run(one).run().at(0).outcome().json(), ::testing::HasSubstr(R"("id":"1")"));
-}
-
 TEST_F(IncompleteCase, HasAMessageWithoutAResultInFlightUntilTheSagaHasEnded) {
   auto one = without_events_of("shipping", record_ship({}, {take(2)}));
   const std::string result =

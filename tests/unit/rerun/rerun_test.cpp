@@ -228,14 +228,11 @@ class OtherCarrier final : public shop::shipping::v1::steps::ShippingWith<shop::
  public:
   shop::shipping::v1::BookOutcome book(const shop::payment::v1::PaymentCaptured&, Step& step,
                                        const shop::shipping::Shipment&) override {
-    using Outcome = shop::shipping::v1::BookOutcome;
-    Outcome outcome;
-    outcome.mutable_booked()->set_tracking_code(step.outside<Outcome>(
-        [this](const std::string&) {
-          ++calls;
-          return std::string("another");
-        },
-        [](const Outcome& said) { return said.booked().tracking_code(); }));
+    shop::shipping::v1::BookOutcome outcome;
+    outcome.mutable_booked()->set_tracking_code(step.call("book a parcel", [this](const std::string&) {
+      ++calls;
+      return std::string("another");
+    }));
     return outcome;
   }
   int calls = 0;
@@ -270,7 +267,7 @@ class Curious : public shop::payment::v1::steps::PaymentWith<shop::payment::Paym
   }
   shop::payment::v1::CaptureOutcome capture(const shop::inventory::v1::StockReserved&, Step& step,
                                             const shop::payment::Payment&) override {
-    static_cast<void>(step.idempotency_key());
+    step.call("capture", [](const std::string&) {});
     return {};
   }
 };

@@ -172,7 +172,6 @@ class Diary {
             {"job", of(call.job)},
             {"cause", of(call.cause_id)},
             {"item", of(call.item)},
-            {"version", of(call.version)},
             {"position", of(call.position)},
             {"request", of(call.request)},
             {"type", of(call.answer_type)},

@@ -360,7 +360,6 @@ TEST(RuleTables, ACallerFieldBelongsToACommandOrTheQueryOfAList) {
   EXPECT_TRUE(is_taken([](Edge& edge) { edge.command<stall::Order>("/orders", "Place"); }));
   EXPECT_TRUE(is_taken([](Edge& edge) { edge.list<stall::Order, stall::Text>("/orders", ""); }));
   EXPECT_FALSE(is_taken([](Edge& edge) { edge.list<stall::Text, stall::Order>("/orders", ""); }));
-  EXPECT_FALSE(is_taken([](Edge& edge) { edge.webhook<stall::Order>("/orders", "Place", {}); }));
 }
 
 }  // namespace

@@ -20,7 +20,7 @@ class Holding : public PaymentBench {
   runtime::StepContext started_by(const std::string& event) {
     const auto& step = *part().started_by(event).front();
     auto& database = database_.emplace(*transaction_);
-    return {step, runner_.emplace(runtime::StepCalls::Run{part(), *step.declared, cause_, scope_, database, journal_, 0, clock_.now()},
+    return {step, runner_.emplace(runtime::StepCalls::Run{part(), *step.declared, cause_, scope_, database, journal_, clock_.now()},
                                   facts_)};
   }
   static std::string refusal(runtime::StepContext& step, std::int64_t amount) {

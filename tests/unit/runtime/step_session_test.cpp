@@ -51,7 +51,6 @@ class SqlSession : public EngineBench {
     store_.note("caught");
   }
 
-  Kiosk<kiosk::steps::Kiosk> older_;
   Job job_ = job("a");
   StepSession::Terms terms_;
   std::string parameter_ = "ada";
@@ -93,12 +92,6 @@ TEST_F(SqlSession, TheTermsOfItsJobLimitWhatARunMayDo) {
   EXPECT_EQ(outcome({update, update, "return"}), "update update end own=direct");
   job_ = job("b");
   EXPECT_EQ(outcome({locking}), "=> rerun=own_transaction");
-}
-
-TEST_F(SqlSession, AnOlderBaseClassGetsEachErrorAtItsStatement) {
-  part_ = std::make_unique<runtime::Part>(older_);
-  EXPECT_EQ(outcome({update, update}), "update update own=older_class");
-  EXPECT_EQ(outcome({lookup, "call", "change", update}), "alone lock => own=older_class rerun=rows_changed");
 }
 
 TEST_F(SqlSession, AssumesARowForReturningOneUnlessThatWriteHasJustChangedNone) {

@@ -123,7 +123,6 @@ std::string openapi_of_every_route() {
   Edge edge;
   edge.command<pending_pivot::BookTicket>("/book", "Book");
   edge.command<pending_pivot::CancelTicket>("/cancel", "RequestCancel");
-  edge.webhook<pending_pivot::CancelTicket>("/hook", "RequestCancel", {});
   edge.command<pending_pivot::Notice>("/finish", "FinishCharge");
   edge.notice<pending_pivot::Notice>("/bank", "FinishCharge", {});
   edge.view<Desk::Folded>("/tickets", [](const auto&, const auto&) { return stall::Text(); });

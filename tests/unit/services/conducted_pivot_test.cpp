@@ -19,19 +19,19 @@ class HopefulShelf final : public shelf::v1::steps::ShelfWith<shelf::Pick> {
  public:
   shelf::v1::ReserveOutcome reserve(const checkout::v1::ReserveStock& command, quadrille::Step& step,
                                     const shelf::Pick& pick) override {
-    return decided_.reserve(command, pick.stage == shelf::Stage::refused ? shelf::Pick{} : pick, step);
+    return decided_.reserve(command, step, pick.stage == shelf::Stage::refused ? shelf::Pick{} : pick);
   }
   shelf::v1::OverdueOutcome overdue(const quadrille::v1::Timer& timer, quadrille::Step& step,
                                     const shelf::Pick& pick) override {
-    return decided_.overdue(timer, pick, step);
+    return decided_.overdue(timer, step, pick);
   }
   shelf::v1::StockReleased release(const checkout::v1::ReleaseStock& command, quadrille::Step& step,
                                    const shelf::Pick& pick) override {
-    return decided_.release(command, pick, step);
+    return decided_.release(command, step, pick);
   }
   shelf::v1::StockDispatched dispatch(const checkout::v1::DispatchStock& command, quadrille::Step& step,
                                       const shelf::Pick& pick) override {
-    return decided_.dispatch(command, pick, step);
+    return decided_.dispatch(command, step, pick);
   }
 
  private:

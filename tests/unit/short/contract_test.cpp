@@ -187,7 +187,8 @@ TEST(ShortForm, GeneratesTheProgressEventsOfAnOrchestrator) {
 
 TEST(ShortForm, ExampleHasAtMost75LinesAndNoGuard) {
   int count = 0;
-  for (const auto* name : {"contracts/purchase/purchase.proto", "services/purchase/steps.hpp", "services/purchase/main.cpp"}) {
+  for (const auto* name :
+       {"contracts/purchase/purchase.proto", "services/purchase/steps.hpp", "services/purchase/main.cpp"}) {
     std::ifstream file(root() / name);
     for (std::string line; std::getline(file, line);) {
       count += line.empty() ? 0 : 1;

@@ -82,7 +82,10 @@ Explored explore_card() {
         auto payment = std::make_unique<Till>();
         payment->provider = {std::bind_front(&FakeProvider::create_charge, &fake),
                              std::bind_front(&FakeProvider::refund, &fake)};
-        system.add<card::Order>().add(std::move(payment)).template add<card::Shipping>().resource("shipping", "stock/book", 1);
+        system.add<card::Order>()
+            .add(std::move(payment))
+            .template add<card::Shipping>()
+            .resource("shipping", "stock/book", 1);
         system.when(message<card::PlaceOrder>("order_id: '1' item: 'book' cents: 300"));
       },
       {.depth = 2});
@@ -90,7 +93,9 @@ Explored explore_card() {
 
 TEST(Explorer, ComparesTheProviderWithTheSagas) {
   struct Till : card::CardPayment {
-    card::PaymentRefunded refund(const card::PaymentCharged&, Step&, const card::ShipmentRefused&) override { return {}; }
+    card::PaymentRefunded refund(const card::PaymentCharged&, Step&, const card::ShipmentRefused&) override {
+      return {};
+    }
   };
   EXPECT_TRUE(explore_card<card::CardPayment>().is_complete);
   EXPECT_THAT(explore_card<Till>, ::testing::ThrowsMessage<std::runtime_error>(HasSubstr("was not reversed")));

@@ -102,7 +102,8 @@ TEST(Rules, ACompensationFindsItsEventBehindASnapshot) {
   EXPECT_EQ(system.free("bank", "ada"), 9000);
 }
 
-/// The compiler rejects `voucher::steps::Safe`, as it sees the whole design. It would not if each service had its own file.
+/// The compiler rejects `voucher::steps::Safe`, as it sees the whole design. It would not if each service had its own
+/// file.
 struct Safe : quadrille::detail::StepsBase {
   using State = quadrille::EventHistory<voucher::Drawn, voucher::Restored>;
   using Folded = quadrille::AggregateOf<State, voucher::Drawn, voucher::Restored>;
@@ -121,7 +122,8 @@ struct Safe : quadrille::detail::StepsBase {
     using Rows = quadrille::detail::Rows<Safe>;
     static const quadrille::detail::StepTable table{
         Rows::with_code<voucher::Drawn, voucher::Wanted>([](auto&, auto&... in) { return draw(in...); }),
-        Rows::with_code<voucher::Restored, voucher::Vetoed, voucher::Drawn>([](auto&, auto&... in) { return restore(in...); })};
+        Rows::with_code<voucher::Restored, voucher::Vetoed, voucher::Drawn>(
+            [](auto&, auto&... in) { return restore(in...); })};
     return table;
   }
   const google::protobuf::ServiceDescriptor& contract() const override { return ServiceOf<voucher::Drawn>("Safe"); }

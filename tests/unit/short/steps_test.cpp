@@ -51,9 +51,7 @@ struct Runner : errand::steps::Runner {
   errand::Fetched fetch(const errand::FetchItem& command, Step&) override {
     return message<errand::Fetched>("receipt: 'one " + command.item() + "'");
   }
-  void note(const errand::Completed& completed, Step&) override {
-    receipt = completed.notes().receipt();
-  }
+  void note(const errand::Completed& completed, Step&) override { receipt = completed.notes().receipt(); }
   std::string receipt;
 };
 

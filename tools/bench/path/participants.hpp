@@ -49,7 +49,7 @@ class First final : public ::bench::first::v1::steps::FirstWith<Once> {
                                        const Once& state) override {
     if (state.done) return step.already_recorded();
     if (const bool hangs = begun.content().starts_with("hang"); hangs || begun.content().starts_with("slow")) {
-      static_cast<void>(step.idempotency_key());  // as a call to a provider would
+      step.call("charge", [](const std::string&) {});
       std::this_thread::sleep_for(std::chrono::milliseconds(hangs ? 8000 : 100));
     }
     ::bench::first::v1::HandOutcome outcome;

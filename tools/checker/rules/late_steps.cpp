@@ -307,8 +307,7 @@ void check_late_steps(const Context& context) {
       if (graph.is_awaited(node) && graph.step(node).finishes.empty()) command_that_comes_too_late(context, saga, node);
       if (graph.step(node).kind != v1::COMPENSATION) continue;
       for (const auto rival : saga.steps())
-        if (graph.step(rival).is_rival_of(graph.step(node)))
-          compensation_that_loses(context, saga, node, rival);
+        if (graph.step(rival).is_rival_of(graph.step(node))) compensation_that_loses(context, saga, node, rival);
     }
   const std::set<std::string> specific{"QDR128", "QDR163", "QDR165", "QDR166"};
   std::set<std::string> broken;
@@ -324,8 +323,7 @@ void check_late_steps(const Context& context) {
     for (const auto node : saga.steps()) {
       if (!has_effect(graph.step(node))) continue;
       const bool has_warned = effect_beside_an_end(context, saga, node, reported);
-      if (!has_warned && !reported.contains(graph.full_name(node)))
-        compensation_beside_an_end(context, saga, node);
+      if (!has_warned && !reported.contains(graph.full_name(node))) compensation_beside_an_end(context, saga, node);
     }
   }
 }

@@ -86,9 +86,9 @@ void check_polls(const Context& context) {
       const auto poll = runaway_poll(saga, timer);
       if (!poll) continue;
       context.add("QDR145", Severity::warning, {timer, poll->step, poll->result},
-                                graph.label(poll->result) + " also arms " + graph.label(timer) + ", so " +
-                                    graph.label(poll->step) + " and what follows it run again after that result",
-                                repair_of(graph, *poll, timer), {}, saga.saga().name);
+                  graph.label(poll->result) + " also arms " + graph.label(timer) + ", so " + graph.label(poll->step) +
+                      " and what follows it run again after that result",
+                  repair_of(graph, *poll, timer), {}, saga.saga().name);
     }
 }
 

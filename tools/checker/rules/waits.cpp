@@ -228,8 +228,8 @@ void check_reminders(const Context& context, const google::protobuf::DescriptorP
       context.add(
           "QDR110", is_acted_on ? Severity::warning : Severity::note, {timer, event},
           graph.label(event) + " counts as a reminder, so the rivals of " + graph.label(timer) + " still run after it",
-          "if it decides, mark it as a failure; otherwise confirm that with leaves_open: \"" +
-              graph.label(event) + "\" on " + step.name);
+          "if it decides, mark it as a failure; otherwise confirm that with leaves_open: \"" + graph.label(event) +
+              "\" on " + step.name);
     }
   }
 }

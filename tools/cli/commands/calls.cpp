@@ -77,7 +77,7 @@ int list_calls(CallsOptions options) {
 /// The key of a Step::call() is unique among participants, so each is asked until one knows it.
 control::v1::Answer ask_owner(CallsOptions options, const control::v1::Ask& act) {
   if (options.participant.empty() && (options.key.empty() || options.key.find(':') != std::string::npos))
-    throw CLI::RequiredError("--participant, with --step or a key of step.outside,");
+    throw CLI::RequiredError("--participant, with --step or a key that contains a colon,");
   control::v1::Answer answer;
   answer.mutable_failure()->set_text("no participant is registered; pass --participant");
   std::exception_ptr silence;
@@ -163,7 +163,7 @@ void add_calls(CLI::App& app, int& exit_code) {
           ->excludes(answer);
   const std::string dismiss_help =
       "The provider has not applied the call, or you have reversed it. A step that still needs it sends it under a "
-      "new key, which also gets past a stored error. step.outside keeps its key, so answer a reversed one as declined";
+      "new key, which also gets past a stored error";
   auto* dismiss = settle->add_flag("--dismiss")->description(dismiss_help)->excludes(answer, file);
   auto* resend = settle
                      ->add_flag("--resend", options->resend,

@@ -311,7 +311,7 @@ void add_dev(CLI::App& app, int&) {
   run_command->add_option("--provider", options->providers,
                           "NAME=PROGRAM, may be repeated; a local provider, which listens on $PORT. The participants "
                           "get its URL as their setting NAME-url");
-  command->callback([options, command, run_command] {
+  command->callback([options, run_command] {
     run(with_project(*options), run_command->parsed());
   });
 }

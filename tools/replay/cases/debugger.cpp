@@ -30,7 +30,7 @@ int run_gdb(const Program& program, const std::vector<casefile::v1::Case>& cases
                                      "-ex", "run"};
   // The program traps just before the step, so the next function of that name in the user's code is the right one.
   const std::string in_user_code =
-      R"gdb(!$_caller_matches("([^ <(]+ )?(std|google|quadrille)::|.*(::WithRules|steps::[^:<]+With<.*>)::[a-z0-9_]+([(]|$)", 0))gdb";
+      R"gdb(!$_caller_matches("([^ <(]+ )?(std|google|quadrille)::|.*steps::[^:<]+With<.*>::[a-z0-9_]+([(]|$)", 0))gdb";
   const std::string not_called =
       "python if not gdb.selected_inferior().pid: print('The function of this step was not called. The step has no "
       "code, a rule has skipped it, or it has nothing to undo.')";

@@ -69,8 +69,8 @@ std::string call_source(const Effect& effect) {
 std::string answer_calls(const control::v1::StepRecord& record, bool runs_sql) {
   std::string source = runs_sql ? ".runs_sql()" : "";
   for (const auto& effect : record.effect())
-    if (((effect.function() == "sql" && !runs_sql) || effect.function() == "outside") &&
-        !effect.argument().empty() && !effect.redacted_result())
+    if (((effect.function() == "sql" && !runs_sql) || effect.function() == "outside") && !effect.argument().empty() &&
+        !effect.redacted_result())
       source += "\n      " + call_source(effect);
   return source;
 }

@@ -9,7 +9,7 @@ function module_of(path) {
 
 # Returns the file that `file` includes as `name`, or "" for a system or generated header.
 function resolve(file, name,    roots, count, i, path) {
-  count = split(parent(file) " framework framework/compat/include framework/include tools tests", roots, " ")
+  count = split(parent(file) " framework framework/include tools tests", roots, " ")
   for (i = 1; i <= count; i++) {
     path = roots[i] "/" name
     while (sub(/\/\.\//, "/", path) || sub(/[^\/.]+\/\.\.\//, "", path)) continue
@@ -24,11 +24,6 @@ function bypasses_port(from, to) {
   return to == "framework/postgres" || to == "framework/jetstream"
 }
 
-# Only the public headers put the older forms together with the rest.
-function reaches_into_compat(file, target) {
-  return target ~ /^framework\/compat\// && file !~ /^(framework\/(compat|include)|tests)\//
-}
-
 function fail(message) { print message; failed = 1 }
 
 function check(file, from,    line, number, parts, target, to, prefix) {
@@ -40,8 +35,7 @@ function check(file, from,    line, number, parts, target, to, prefix) {
     to = module_of(target)
     if (to == "" || to == from) continue
     prefix = file ":" number ": " from " may not include " to
-    if (reaches_into_compat(file, target)) fail(file ":" number ": " target " is only for released programs")
-    else if (layer[to] >= layer[from]) fail(prefix ", which is not in a lower layer; see tools/setup/checks/layers.txt")
+    if (layer[to] >= layer[from]) fail(prefix ", which is not in a lower layer; see tools/setup/checks/layers.txt")
     else if (bypasses_port(from, to)) fail(prefix ", which is an adapter; use its port in framework/ports")
   }
   close(file)
