@@ -110,11 +110,9 @@ class Growth : public ::testing::TestWithParam<Vacuumed> {
         "gen_random_uuid(), 'Late', 'g' || g, 'g' || g, '', 0, '', now() + interval '1 day'" +
         series);
     as_owner(
-        "INSERT INTO quadrille.calls (saga_id, name, identity, step, aggregate, job, cause_id, item, version, "
-        "position, "
-        "shared, request, status, rejections, stage, handed_over, command_hash, command, started_at, expires_at) "
-        "SELECT "
-        "'g' || g, '', '', '', 'g' || g, 'g' || g, '', '', 1, 0, 0, '', 2, 0, 3, false, '', '', now(), now() + "
+        "INSERT INTO quadrille.calls (saga_id, name, identity, step, aggregate, job, cause_id, item, position, "
+        "shared, request, status, stage, handed_over, command_hash, command, started_at, expires_at) SELECT "
+        "'g' || g, '', '', '', 'g' || g, 'g' || g, '', '', 0, 0, '', 2, 3, false, '', '', now(), now() + "
         "interval '1 day'" +
         series);
   }
