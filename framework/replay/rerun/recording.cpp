@@ -40,10 +40,11 @@ class UnrecordedSkips {
 
   [[nodiscard]] std::vector<StepRecord> infer() const {
     // Otherwise a trigger without a record may still be in flight, or its record may have expired.
-    if (!header_.ended() || recorded_steps_.empty()) return {};
+    if (!header_.ended()) return {};
     std::vector<StepRecord> records;
     for (const auto& event : events_) {
       if (event.saga_id != header_.saga_id() || explained_.contains(event.id)) continue;
+      if (recorded_steps_.empty() && !is_unanswered_resend(event)) continue;
       for (const auto& trigger : triggers_in(event))
         for (const auto* step : part_.started_by(trigger.type))
           if (auto record = skip_of(*step, trigger)) records.push_back(std::move(*record));
@@ -52,6 +53,18 @@ class UnrecordedSkips {
   }
 
  private:
+  /// The events alone show that an orchestrator has sent this command before, and that nothing came of it this time.
+  [[nodiscard]] bool is_unanswered_resend(const Event& command) const {
+    const auto is_original = [&](const Event& event) {
+      return event.stream == command.stream && event.version < command.version && event.type == command.type &&
+             event.payload == command.payload;
+    };
+    const auto is_reply = [&](const Event& event) {
+      return event.causation_id == command.id && event.source == part_.name();
+    };
+    return std::ranges::any_of(events_, is_original) && std::ranges::none_of(events_, is_reply);
+  }
+
   [[nodiscard]] std::vector<Event> triggers_in(const Event& event) const try {
     return today(part_, {event});
   } catch (const Error&) {

@@ -13,6 +13,7 @@
 #include "replay/rerun/rerun.hpp"
 #include "shipping/shipping_service.hpp"
 #include "support/places.hpp"
+#include "unit/rerun/shop_cases.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -31,15 +32,8 @@ using ::testing::Not;
 std::vector<Case> recorded(int orders) {
   shop::payment::PaymentService payment;
   const checker::Contracts contracts(std::vector<std::filesystem::path>{root() / "tests/contracts/shop"}, {});
-  const auto shop = shop::record_shop(payment, orders);
-  std::vector<Case> all;
-  for (const auto& saga : shop.sagas) {
-    auto& one = all.emplace_back();
-    one.mutable_header()->set_saga_id(saga);
-    for (const auto& event : shop.events)
-      if (event.saga_id == saga) *one.add_event() = casefile::to_recorded(event);
-    describe(one, contracts);
-  }
+  auto all = shop::cases_of(shop::record_shop(payment, orders));
+  for (auto& one : all) describe(one, contracts);
   return all;
 }
 

@@ -11,6 +11,7 @@
 #include "replay/casefile/report_text.hpp"
 #include "replay/cases/vary.hpp"
 #include "shipping/shipping_service.hpp"
+#include "unit/rerun/shop_cases.hpp"
 
 #include <gtest/gtest.h>
 
@@ -24,18 +25,7 @@ namespace {
 
 using casefile::v1::Case;
 using casefile::v1::Report;
-
-std::vector<Case> cases_of(const shop::RecordedShop& shop) {
-  std::vector<Case> all;
-  for (const auto& saga : shop.sagas) {
-    auto& one = all.emplace_back();
-    one.mutable_header()->set_saga_id(saga);
-    one.mutable_header()->set_ended(true);
-    for (const auto& event : shop.events)
-      if (event.saga_id == saga) *one.add_event() = casefile::to_recorded(event);
-  }
-  return all;
-}
+using shop::cases_of;
 
 template <class Service>
 void expect_the_same(const std::vector<Case>& cases) {
@@ -238,14 +228,12 @@ class OtherCarrier final : public shop::shipping::v1::steps::ShippingWith<shop::
   int calls = 0;
 };
 
-TEST(Rerun, AnswersForTheOutsideFromWhatWasSaidAndCallsNobody) {
+TEST(Rerun, AnswersACallFromItsRecordAndCallsNobody) {
   shop::payment::PaymentService payment;
   auto one = cases_of(shop::record_shop(payment, 4)).back();
   OtherCarrier carrier;
   EXPECT_FALSE(casefile::has_findings(Rerunner(carrier).run(one)));
-  // Booked, the record says, by a participant that said nothing of it: so there is no answer either.
-  auto& events = *one.mutable_event();
-  events.erase(std::ranges::find(events, "shipping", &casefile::v1::RecordedEvent::source), events.end());
+  one.mutable_header()->clear_step_record();
   const auto report = Rerunner(carrier).run(one);
   ASSERT_EQ(report.run_size(), 1) << casefile::as_text(report);
   EXPECT_EQ(report.run(0).verdict(), casefile::v1::NOT_RECORDED);

@@ -59,9 +59,7 @@ TEST_F(ToTestText, ExpectsTheRecordedResultOrTheAcceptedOne) {
 
 TEST_F(ToTestText, RunsSqlOnADatabaseAndNamesWhatToPrepare) {
   names_.migrations = "db";
-  const auto test = source(ship("step_record: 0 unlike_scratch: 'SELECT 1' assumed: 'a row' asked: 'a rate' "
-                                "outcome { type: 'bazaar.Shipped' json: '{}' }"),
-                           false);
+  const auto test = source(ship("step_record: 0 unlike_scratch: 'SELECT 1' assumed: 'a row' asked: 'a rate'"), false);
   EXPECT_EQ(test.text, R"(TEST(S, T) {
   quadrille::testing::Database database("db");
   quadrille::testing::Scenario<quadrille::testing::Replayed<Shop>> scenario(database.store());
@@ -69,7 +67,6 @@ TEST_F(ToTestText, RunsSqlOnADatabaseAndNamesWhatToPrepare) {
   // Check this, because it is only a guess: "a row"
   // The recording lacks "a rate"
 )" + answers_ + R"(5).runs_sql()
-      .outcome(recorded<bazaar::Shipped>(R"text()text"))
       .expects("sql", {std::nullopt})
       .expects_no_more();
   )" + when_ + "\n      .then();\n}\n");
@@ -189,7 +186,6 @@ TEST(ToTestAnswers, RepeatRowsResponsesAndExceptionsByteForByte) {
       effect { function: 'outside' argument: 'g' redacted_result: true } effect { function: 'outside' }
       effect { function: 'add' argument: 'stock' })");
   const std::string calls = R"(
-      .calls("Charge", {quadrille::Step::Row{"k"}})
       .outside("7")
       .outside_throws(std::make_exception_ptr(quadrille::Error(quadrille::Disposition::retry, "busy")))
       .outside_throws(std::make_exception_ptr(quadrille::Unknown("the recorded call")))
@@ -202,7 +198,7 @@ TEST(ToTestAnswers, RepeatRowsResponsesAndExceptionsByteForByte) {
       .sql_throws("INSERT", std::make_exception_ptr(quadrille::SqlError(quadrille::Error(quadrille::Disposition::park, "twice"), "23505", "key"))))" +
                                              calls);
 
-  const auto effects = parsed<control::v1::StepRecord>(R"(effect { function: 'idempotency_key' }
+  const auto effects = parsed<control::v1::StepRecord>(R"(
       effect { function: 'sql' argument: ['SELECT a', 'SELECT b', 'c'] redacted_argument: 2 }
       effect { function: 'sql' argument: 'DELETE FROM a' } effect { function: 'outside' argument: 'SELECT a' })");
   EXPECT_EQ(effect_calls(effects.effect(), true), R"(
