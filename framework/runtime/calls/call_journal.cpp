@@ -14,7 +14,7 @@ bool is_poll_of_query(const Part& part, const CallRecord& call) {
 /// answer can be trusted.
 void check_is_not_reversed(const CallRecord& call, const CallRecord& left) {
   if (!call.stands() || call.is_confirmed()) return;
-  if (call.position < left.position)
+  if (call.step == left.step && call.position < left.position)
     throw NeedsSettlement(call, "may have been reversed by " + left.key() + ", which the step no longer makes");
 }
 

@@ -21,11 +21,17 @@ class BranchingCalls : public OutsideCalls {
     return std::ranges::count(unknown(), what + " of a", &CallRecord::request) > 0;
   }
   std::string key_of(const std::string& what) { return keys_[what + " of a"].at(0); }
-  /// The resend of a donation that has reversed its charge is not booked until an operator has dismissed its calls.
+  /// The resend of a donation that has reversed its charge is not booked until an operator has dismissed both.
   void expect_a_new_charge_only_after_a_dismissal() {
     EXPECT_GE(give(), 400);
     EXPECT_FALSE(store().begin()->quantities().find("donations"));
-    for (const auto& call : unknown()) EXPECT_TRUE(acts().settle_call(call.key(), std::nullopt));
+    const auto listed = unknown();
+    for (const auto& call : listed)
+      if (call.key() != key_of("gift")) EXPECT_TRUE(acts().settle_call(call.key(), "1"));
+    EXPECT_GE(give(), 400) << "the reversal is confirmed";
+    EXPECT_TRUE(acts().settle_call(key_of("gift"), std::nullopt));
+    for (const auto& call : listed)
+      if (call.request.starts_with("reverse")) EXPECT_TRUE(acts().settle_call(call.key(), std::nullopt));
     world_.advance(1min);
     EXPECT_EQ(give(), 200);
     EXPECT_EQ(provider_.balance(), 100);

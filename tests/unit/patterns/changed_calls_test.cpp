@@ -146,7 +146,7 @@ TEST_F(CallsAndState, AResendDoesNotBookAChargeThatWasReversedAndDismissed) {
 TEST_F(CallsAndState, AResendThatChangesNothingKeepsTheAbandonedCharge) {
   give_up();
   service_.is_closed = true;
-  EXPECT_EQ(give(), 409);
+  EXPECT_EQ(give(), 422);
   service_.is_closed = false;
   give();
   EXPECT_EQ(provider_.balance(), 100);
@@ -168,6 +168,8 @@ TEST_F(CallsAndState, ANewFirstCallLeavesAnUnchangedChargeItsKey) {
   service_.per_seat = 0;
   give_up();
   change_state();
+  EXPECT_EQ(give(), 422) << "no new call is made past a standing one";
+  settle("1");
   EXPECT_EQ(give(), 200);
   EXPECT_EQ(provider_.balance(), 100);
   EXPECT_TRUE(listed().empty());
@@ -193,6 +195,10 @@ class ReversedCharges : public OutsideCalls {
     service_.reverse(step, "gift");
     throw NotYet("not in stock");
   }
+  std::string reversal_key() {
+    return std::ranges::find_if(keys_, [](const auto& sent) { return sent.first.starts_with("reverse"); })
+        ->second.at(0);
+  }
   bool is_ready_ = false;
   std::string charge_;
 };
@@ -203,9 +209,11 @@ TEST_F(ReversedCharges, AreNotBookedByARetry) {
   is_ready_ = true;
   world_.advance(1min);
   ASSERT_EQ(count("Paid"), 0U) << "the balance is " << provider_.balance();
-  EXPECT_NE(stuck().reason.find("has reversed it"), std::string::npos) << stuck().reason;
-  EXPECT_TRUE(settle(charge_, "0"));
-  EXPECT_EQ(stuck().reason, "declined");
+  EXPECT_TRUE(settle(reversal_key(), "1"));
+  EXPECT_NE(stuck().reason.find(charge_ + " of step Pay may have been reversed"), std::string::npos) << stuck().reason;
+  EXPECT_TRUE(settle(charge_, std::nullopt));
+  EXPECT_EQ(count("Paid"), 1U);
+  EXPECT_EQ(provider_.balance(), 100);
 }
 
 TEST_F(ReversedCharges, AreBookedIfAnOperatorDismissesTheReversal) {
@@ -213,8 +221,7 @@ TEST_F(ReversedCharges, AreBookedIfAnOperatorDismissesTheReversal) {
   order();
   is_ready_ = true;
   world_.advance(1min);
-  const auto reversal = store().begin()->calls().of_saga(saga_, "Pay", "").at(1).key();
-  EXPECT_TRUE(settle(reversal, std::nullopt));
+  EXPECT_TRUE(settle(reversal_key(), std::nullopt));
   EXPECT_EQ(count("Paid"), 1U);
 }
 
@@ -224,7 +231,8 @@ TEST_F(ReversedCharges, AreNotBookedByAResend) {
   EXPECT_EQ(give(), 503);
   is_ready_ = true;
   ASSERT_EQ(give(), 503) << "the balance is " << provider_.balance();
-  EXPECT_TRUE(settle(charge_, "0"));
+  EXPECT_TRUE(settle(charge_, std::nullopt));
+  EXPECT_TRUE(settle(reversal_key(), "1"));
   EXPECT_EQ(give(), 200);
   EXPECT_EQ(provider_.balance(), 100);
 }

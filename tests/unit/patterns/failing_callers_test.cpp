@@ -126,6 +126,8 @@ TEST_F(FailingCallers, ADismissedCallDoesNotPushItsSuccessorOntoAnotherKey) {
   cents = 500;
   provider_.reverse("by hand", key);
   EXPECT_TRUE(settle(key, std::nullopt));
+  EXPECT_EQ(provider_.balance(), 30) << "no new call is made past the fee";
+  EXPECT_TRUE(settle(keys_["fee of a"].at(0), "1"));
   EXPECT_EQ(count("Paid"), 1U);
   EXPECT_EQ(provider_.balance(), 530);
 }
@@ -183,26 +185,34 @@ TEST_F(FailingCallers, ADiscardAfterAnOperatorsAnswerLeavesTheChargeListed) {
   EXPECT_THAT(unknown(), ::testing::Contains(::testing::Field(&CallRecord::request, "ticket of a")));
 }
 
-TEST_F(FailingCallers, ACommandThatGaveUpKeepsItsChargeListedAfterAResendThatIsNotAccepted) {
+TEST_F(FailingCallers, AResendThatIsNotAcceptedIsRepeatedUntilItsAbandonedChargeIsBooked) {
   order();
   service_.after_confirm = [](Step&) { give_up(); };
   EXPECT_EQ(confirm(), 422);
-  provider_.inject(
-      [](const std::string&, const std::string&) -> FakeProvider::Fault { throw Error(Disposition::retry, "429"); });
+  service_.after_confirm = [](Step& step) {
+    step.call("receipt", [](const std::string&) { throw Error(Disposition::retry, "429"); });
+  };
   EXPECT_EQ(confirm(), 503);
   world_.advance(1h);
-  EXPECT_THAT(unknown(), SizeIs(1));
+  EXPECT_EQ(count("StepStuck"), 1U);
+  service_.after_confirm = [](Step&) {};
+  world_.advance(1h);
+  EXPECT_EQ(count("Confirmed"), 1U);
+  EXPECT_EQ(provider_.balance(), fair::ticket_cents + fair::deposit_cents);
 }
 
-TEST_F(FailingCallers, ARefusedCommandListsAChargeButNotADecline) {
+TEST_F(FailingCallers, ARefusedCommandListsItsAnsweredCallOnceAndRepeatsItOnlyAfterADismissal) {
   order();
   service_.after_confirm = [](Step& step) {
     if (!step.add("lamps", -1)) throw Error(Disposition::park, "refused");
   };
   provider_.inject([](const std::string&, const std::string&) { return FakeProvider::Fault::decline; });
   EXPECT_EQ(confirm(), 422);
-  EXPECT_THAT(unknown(), IsEmpty());
   provider_.inject({});
+  EXPECT_EQ(confirm(), 422);
+  EXPECT_EQ(provider_.balance(), fair::ticket_cents) << "the decline is final";
+  ASSERT_THAT(unknown(), SizeIs(1));
+  EXPECT_TRUE(settle(unknown().at(0).key(), std::nullopt));
   for (int time = 0; time < 2; ++time) EXPECT_EQ(confirm(), 422);
   EXPECT_THAT(unknown(), SizeIs(1));
   EXPECT_EQ(provider_.balance(), fair::ticket_cents + fair::deposit_cents);
@@ -301,10 +311,11 @@ TEST_F(FailingCallers, AResendThatFailsAfterAnOperatorsAnswerIsNotForgotten) {
   service_.after_confirm = [](Step&) { give_up(); };
   EXPECT_EQ(confirm(), 422);
   EXPECT_TRUE(settle(unknown().at(0).key(), "1"));
-  EXPECT_EQ(confirm(), 503);
+  EXPECT_EQ(confirm(), 422);
+  EXPECT_THAT(unknown(), SizeIs(1));
   service_.after_confirm = [](Step&) {};
-  world_.advance(24h);
-  EXPECT_EQ(count("Confirmed"), 1U);
+  EXPECT_EQ(confirm(), 201);
+  EXPECT_EQ(provider_.balance(), fair::ticket_cents + fair::deposit_cents);
 }
 
 TEST_F(FailingCallers, AResendWithOtherCallsDoesNotRepeatOneThatAnOperatorHasAnswered) {
@@ -318,9 +329,9 @@ TEST_F(FailingCallers, AResendWithOtherCallsDoesNotRepeatOneThatAnOperatorHasAns
   EXPECT_EQ(confirm(), 422);
   for (const auto& call : unknown()) EXPECT_TRUE(settle(call.key(), "1"));
   first = false;
-  EXPECT_EQ(confirm(), 503);
+  EXPECT_EQ(confirm(), 201);
   world_.advance(1h);
-  EXPECT_EQ(count("StepStuck"), 1U);
+  EXPECT_THAT(unknown(), IsEmpty());
   EXPECT_EQ(provider_.balance(), fair::ticket_cents + fair::deposit_cents + 100);
 }
 

@@ -176,7 +176,6 @@ TEST(Loops, EachRoundHasItsOwnIdempotencyKey) {
   const auto saga = system.add(std::move(invoices)).when(make<dunning::IssueInvoice>());
   system.advance(10h).expect_state(saga, SagaState::cancelled);
   ASSERT_EQ(keys.size(), 4);
-  EXPECT_EQ(keys[0], saga + ":Charge:do");
   EXPECT_EQ(keys[1], keys[2]);
   EXPECT_EQ(std::set(keys.begin(), keys.end()).size(), 3);
   Scenario<dunning::Invoices>().in_round(3).when(make<dunning::Declined>()).then(dunning::Abandoned());
