@@ -63,7 +63,7 @@ TEST_F(Coverage, NamesWhatTheShopsTestsDoNotTake) {
 }
 
 TEST_F(Coverage, FindsEveryWayOfTheShopInItsTestsOnVirtualTime) {
-  const auto record = record_of("ShopChoreography.*-*WhateverTheOrder*:*TheSameSeed*");
+  const auto record = record_of("ShopChoreography.*:InventoryService.IsAsked*-*WhateverTheOrder*:*TheSameSeed*");
   const auto answer = coverage_of(record, "100");
   EXPECT_EQ(answer.exit_code, 0) << answer.output;
   EXPECT_THAT(answer.output, HasSubstr("branches (100 %)"));

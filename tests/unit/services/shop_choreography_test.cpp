@@ -96,6 +96,13 @@ TEST_F(ShopChoreography, AHoldLapsesWhileInventoryIsAway) {
   expect_undone(saga);  // of what waited for it, the request to give up came first
 }
 
+TEST_F(ShopChoreography, ATimeoutAfterThePivotChangesNothing) {
+  shop.away("shipping");
+  const auto saga = shop.when(order());
+  shop.advance(20min).back("shipping").advance(1min);
+  expect_done(saga);
+}
+
 TEST_F(ShopChoreography, DuplicatesHaveNoEffect) {
   shop.duplicate<order::v1::OrderPlaced>().duplicate<payment::v1::PaymentAuthorized>();
   shop.duplicate<inventory::v1::StockReserved>().duplicate<payment::v1::PaymentCaptured>();

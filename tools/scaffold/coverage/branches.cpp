@@ -26,6 +26,12 @@ bool is_cancelled_in_time(const contract::Model& model, const contract::Particip
   return false;
 }
 
+/// The runtime skips a step whose rival has decided, so its code may never have a reason to return Nothing.
+bool has_rival(const contract::Participant& participant, const contract::Step& step) {
+  const auto settles_it = [&](const contract::Step& other) { return std::ranges::count(other.settles, step.name) > 0; };
+  return !step.settles.empty() || std::ranges::any_of(participant.steps, settles_it);
+}
+
 bool may_say_nothing(const contract::Step& step) {
   for (const auto& group : step.outcomes)
     if (group.may_be_nothing) return true;
@@ -60,7 +66,8 @@ std::vector<Branch> branches_of(const contract::Model& model) {
       if (step.start == contract::Start::any_of)
         for (const auto& trigger : step.triggers) add(trigger, "");
       for (const auto& event : step.emits()) add("", event);
-      if (may_say_nothing(step) && !is_cancelled_in_time(model, participant, step)) add("", std::string(nothing));
+      const bool is_skipped_instead = is_cancelled_in_time(model, participant, step) || has_rival(participant, step);
+      if (may_say_nothing(step) && !is_skipped_instead) add("", std::string(nothing));
     }
   }
   return branches;
