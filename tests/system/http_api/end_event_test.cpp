@@ -22,30 +22,23 @@ class PreferWait : public Stall {
   }
 };
 
-TEST_F(PreferWait, ReturnsTheEndEventWithoutPersonalOrErasedFields) {
+TEST_F(PreferWait, ReturnsOnlyTheReasonUnlessTheAuthorChoosesFields) {
   start();
   EXPECT_EQ(result_of_an_order(), nlohmann::json::parse(R"({
-    "key": "1", "state": "CANCELLED", "verdict": "CANCELLED", "event": "stall.Refused",
-    "data": {"id": "1", "reason": "sold out", "account": "a-1", "cents": 0, "address": {"country": "NO"},
-             "earlier": [{"country": "SE"}], "by_use": {"bill": {"country": "DK"}}}})"));
+    "key": "1", "state": "CANCELLED", "verdict": "CANCELLED", "event": "stall.Refused", "data": {"reason": "sold out"}})"));
+  stop();
+  auto& edge = edge_;  // the manual quotes the next line
+  edge.end_event<Refused>({"reason", "cents"});
+  start();
+  EXPECT_EQ(result_of_an_order()["data"], nlohmann::json::parse(R"({"reason": "sold out", "cents": 0})"));
 }
 
 TEST_F(PreferWait, ReturnsOnlyTheChosenFieldsAndNeverPersonalOnes) {
-  edge_.end_event<Refused>({"id", "email", "note", "address.country", "address.street", "earlier"});
+  edge_.end_event<Refused>({"id", "email", "note", "address.country", "address.street", "earlier", "by_use"});
   start();
   EXPECT_EQ(result_of_an_order()["data"],
-            nlohmann::json::parse(R"({"id": "1", "address": {"country": "NO"}, "earlier": [{"country": "SE"}]})"));
-}
-
-TEST_F(PreferWait, ReturnsNoFieldOfAnOlderClassUntilItsAuthorChoosesIt) {
-  start(older_counter_);
-  EXPECT_EQ(result_of_an_order(), nlohmann::json::parse(R"({
-    "key": "1", "state": "CANCELLED", "verdict": "CANCELLED", "event": "stall.Refused"})"));
-  stop();
-  auto& edge = edge_;  // the manual quotes the next line
-  edge.end_event<Refused>({"reason"});
-  start(older_counter_);
-  EXPECT_EQ(result_of_an_order()["data"], nlohmann::json::parse(R"({"reason": "sold out"})"));
+            nlohmann::json::parse(R"({"id": "1", "address": {"country": "NO"}, "earlier": [{"country": "SE"}],
+                                      "by_use": {"bill": {"country": "DK"}}})"));
 }
 
 TEST_F(PreferWait, AWrongChoiceOfFieldsStopsTheStart) {

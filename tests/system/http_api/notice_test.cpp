@@ -270,7 +270,7 @@ TEST_F(Notices, ReadAnIdFromAFormAndFromOneElementOfAnArray) {
   EXPECT_EQ(post("/array", array, {{"X-Signature", "wrong"}}).status, 401);
   EXPECT_EQ(deliver("/form", "sale_id=1", "application/x-www-form-urlencoded").status, 200);
   EXPECT_EQ(deliver("/array", array).status, 200);
-  EXPECT_EQ(stored().size(), 2U);
+  EXPECT_TRUE(counts("handled", 2));
 }
 
 TEST_F(Notices, FaultyDeclarationStopsTheStart) {

@@ -14,9 +14,8 @@
 
 namespace stall {
 
-template <class Base>
-struct Refusing : Base {
-  typename Base::SellResult sell(const Placed&, quadrille::Step&) override {
+struct Counter : steps::Counter {
+  SellResult sell(const Placed&, quadrille::Step&) override {
     return quadrille::testing::message<Refused>(R"pb(
       reason: "sold out"
       email: "ada@example.org"
@@ -36,7 +35,6 @@ struct Refusing : Base {
     )pb");
   }
 };
-using Counter = Refusing<steps::Counter>;
 
 /// A service with its HTTP API, on a database that has 120 orders of ada and one of bob.
 class Stall : public ::testing::Test, public quadrille::runtime::Stopper {
@@ -90,7 +88,6 @@ class Stall : public ::testing::Test, public quadrille::runtime::Stopper {
   int port_ = 0;
   quadrille::Edge edge_;
   Counter counter_;
-  Refusing<steps::Counter> older_counter_;
   std::optional<quadrille::runtime::Part> part_;
   quadrille::SystemClock clock_;
   quadrille::memory::MemoryBroker broker_;

@@ -26,7 +26,7 @@ endfunction()
 must_not_compile(missing_step "abstract type.*Incomplete|void_")
 must_not_compile(undeclared_event "no member named .*mutable_voided")
 must_not_compile(missing_apply "the state needs `void apply.const Event&.` for every event its participant records")
-must_not_compile(short_steps "declare its kind in purchase.proto:[1-9].*does not emit that event.*only the events that this participant emits.*step Ship is declared in purchase.proto:[1-9]")
+must_not_compile(short_steps "Add_kind_RETRIABLE.*does not emit that event.*only the events that this participant emits.*Ship in purchase.proto:[1-9]")
 must_not_compile(publish "no member named .*publish")
 
 # compile_with(TEST FILE WORDS FLAGS...): the file gives exactly one error, which has these words, or none without words.

@@ -50,12 +50,12 @@ service TestSteps {
   return {code, content(folder.path() / "said"), content(folder.path() / "test.steps.hpp")};
 }
 
-TEST(Plugin, WritesAClassWithAPureFunctionForEachStepUnderANameCppAllows) {
+TEST(Plugin, WritesAClassWithAFunctionForEachStepUnderANameCppAllows) {
   const auto answer = generate("kind: QUERY");
   EXPECT_EQ(answer.exit_code, 0) << answer.said;
-  for (const auto* part : {" TestSteps : public ::quadrille::Participant",
-                           "::test::v1::Done delete_the_httpthing(const ::test::v1::Cause& trigger",
-                           "::test::v1::Done delete_(const ::test::v1::Done& trigger",
+  for (const auto* part : {"struct TestWith : ::quadrille::detail::StepsBase",
+                           " delete_the_httpthing(const ::test::v1::Cause&",
+                           " delete_(const ::test::v1::Done&",
                            "using Folded = ::quadrille::AggregateOf<State, ::test::v1::Done, ::test::v1::Gone>"})
     EXPECT_NE(answer.header.find(part), std::string::npos) << part << " in\n" << answer.header;
 }

@@ -110,7 +110,6 @@ TEST(RuleTables, ACallIsRefusedOnlyIfNothingOfItRemainsOrDependsOnIt) {
                            .first_sent_at = noon};
   EXPECT_TRUE(is_refused(refused, {}));
   for (const auto& change : std::vector<void (*)(CallRecord&)>{
-           [](CallRecord& call) { call.identity = "older"; },
            [](CallRecord& call) { call.stage = CallRecord::Stage::concluded; },
            [](CallRecord& call) { call.status.state = unknown; },
            [](CallRecord& call) { call.status.source = CallStatus::Source::operator_; },
