@@ -10,3 +10,7 @@ quadrille_tests(chaos_tests IN chaos_test
 quadrille_tests(sql_simulation_tests IN chaos_test
   SOURCES feature_mix_test.cpp sql_simulation_test.cpp
   DEPS bookkeeper_contract quadrille::postgres quadrille::random_mixes quadrille::simulation QuadrilleDep::pqxx)
+quadrille_tests(card_simulation_tests IN chaos_test
+  SOURCES card_simulation_test.cpp
+  DEPS card_contracts quadrille::provider quadrille::simulation quadrille::testing_postgres)
+target_include_directories(card_simulation_tests PRIVATE ${PROJECT_SOURCE_DIR}/services)

@@ -39,7 +39,7 @@ TEST(SqlSimulation, KeepsTheTablesExactUnderEverySchedule) {
   const auto first = only.value_or(number_from("QUADRILLE_FIRST").value_or(1));
   const auto count = only ? 1 : number_from("QUADRILLE_SQL_SCHEDULES").value_or(40);
   for (auto seed = first; seed < first + count; ++seed) {
-    if (simulate(cast, seed, random_schedule(seed, true)).findings.empty()) continue;
+    if (simulate(cast, seed, cast.schedule(seed)).findings.empty()) continue;
     const auto schedule = smallest(cast, seed, Flaw::none);
     FAIL() << told(seed, schedule, simulate(cast, seed, schedule));
   }

@@ -1,5 +1,5 @@
 quadrille_library(simulation
-  SOURCES simulation.cpp stage.cpp decision.cpp shrink.cpp ledger.cpp books.cpp verdict.cpp watched_store.cpp watched_broker.cpp
+  SOURCES cast.cpp simulation.cpp stage.cpp decision.cpp shrink.cpp ledger.cpp books.cpp verdict.cpp watched_store.cpp watched_broker.cpp
           variation.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tests
   DEPS quadrille::memory quadrille::runtime quadrille::shop_inventory quadrille::shop_order quadrille::shop_payment
@@ -9,9 +9,9 @@ quadrille_tests(simulation_tests IN simulation_test
   DEPS ${quadrille_allocator} quadrille::coverage quadrille::simulation)
 quadrille_contract(concert_contract
   PROTOS arcade.proto bakery.proto cloakroom.proto concert.proto courier.proto diner.proto ferry.proto hotel.proto laundry.proto
-         party.proto taxi.proto turnstile.proto)
+         party.proto tab.proto taxi.proto turnstile.proto)
 quadrille_merge_messages(concert_contract)
 quadrille_tests(simulation_tests IN simulation_test
   SOURCES failing_pivot_test.cpp item_timer_test.cpp needed_step_test.cpp pending_work_test.cpp one_stream_test.cpp
-          queued_order_test.cpp shared_stream_test.cpp stream_order_test.cpp
+          queued_order_test.cpp sagas_of_one_aggregate_test.cpp shared_stream_test.cpp stream_order_test.cpp
   DEPS concert_contract quadrille::rerun quadrille::testing)

@@ -4,8 +4,7 @@
 #include "order/order_service.hpp"
 #include "payment/payment_service.hpp"
 #include "shipping/shipping_service.hpp"
-#include "testing/world.hpp"
-#include "unit/simulation/decision.hpp"
+#include "unit/simulation/simulated_system.hpp"
 
 #include <array>
 #include <functional>
@@ -14,7 +13,7 @@
 namespace simulation {
 
 /// The shop's participants, read once; plays in one simulation after the other.
-struct Cast {
+struct Cast final : SimulatedSystem {
   shop::order::OrderService order;
   shop::payment::PaymentService payment;
   shop::inventory::InventoryService inventory;
@@ -30,6 +29,12 @@ struct Cast {
     std::function<std::vector<std::string>(quadrille::Transaction&)> audit;  ///< returns the findings at the end
   };
   std::optional<WithSql> with_sql;
+
+  [[nodiscard]] std::vector<Member> members() override;
+  [[nodiscard]] const Roster& roster() const override { return shop_roster(with_sql.has_value()); }
+  void begin(Stage& stage, std::uint64_t seed) override;
+  void act(Stage& stage, const Decision& decision) override;
+  [[nodiscard]] std::vector<std::string> audit(Stage& stage) override;
 };
 
 }  // namespace simulation

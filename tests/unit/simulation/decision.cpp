@@ -7,18 +7,13 @@
 namespace simulation {
 namespace {
 
-constexpr std::array<const char*, participants + 1> names{"order", "payment", "inventory", "shipping", "bookkeeper"};
 constexpr std::array<const char*, 4> loops{"leases", "dispatcher", "sweeper", "relay"};
 constexpr std::array<const char*, moments> places{"before begin",  "before commit", "after commit", "before publish",
                                                   "after publish", "before ack",    "after ack"};
 
-std::string instance(std::size_t index) {
-  return std::string(names.at(index / instances_of_each)) + "-" + std::to_string(index % instances_of_each + 1);
-}
-
 class Chooser {
  public:
-  Chooser(std::uint64_t seed, bool with_sql) : random_(seed), with_sql_(with_sql) {}
+  Chooser(std::uint64_t seed, const Roster& roster) : random_(seed), roster_(roster) {}
 
   std::size_t below(std::size_t end) { return random_() % end; }
   std::int64_t between(std::int64_t least, std::int64_t most) {
@@ -53,18 +48,19 @@ class Chooser {
       case 9:
         return {Act::fail_commit, one_of(1), below(2), 0};
       default:  // now and then until its message is parked
-        return {Act::fail_step, 0, below(std::size(failing_steps)), below(2) == 0 ? 20 : between(1, 3)};
+        return {Act::fail_step, 0, below(roster_.failing_steps.size()), below(2) == 0 ? 20 : between(1, 3)};
     }
   }
 
  private:
-  /// A participant, or one of the `each` instances of one. The participant with SQL gets a third of the choices.
+  /// A participant, or one of the `each` instances of one.
   std::size_t one_of(std::size_t each) {
-    return with_sql_ && below(3) == 0 ? participants * each + below(each) : below(participants * each);
+    const auto others = (roster_.names.size() - (roster_.favours_last ? 1 : 0)) * each;
+    return roster_.favours_last && below(3) == 0 ? others + below(each) : below(others);
   }
 
   std::mt19937_64 random_;
-  const bool with_sql_;
+  const Roster& roster_;
 };
 
 }  // namespace
@@ -85,11 +81,24 @@ std::string name_of(Act act) {
                            "lose publish confirmations",
                            "lose acknowledgements",
                            "fail a commit",
-                           "fail a step"};
+                           "fail a step",
+                           "act as a customer"};
   return all.at(static_cast<std::size_t>(act));
 }
 
-std::string Decision::text() const {
+const Roster& shop_roster(bool with_sql) {
+  static const std::vector<FailingStep> failing{{"payment", "Authorize"}, {"inventory", "Reserve"}, {"payment", "Capture"},
+                                                {"payment", "Void"},      {"order", "Reject"},      {"order", "GiveUp"}};
+  static const Roster alone{{"order", "payment", "inventory", "shipping"}, failing};
+  static const Roster with_bookkeeper{{"order", "payment", "inventory", "shipping", "bookkeeper"}, failing, 3, true};
+  return with_sql ? with_bookkeeper : alone;
+}
+
+std::string Decision::text(const Roster& roster) const {
+  const auto& failing_steps = roster.failing_steps;
+  const auto instance = [&](std::size_t index) {
+    return roster.names.at(index / instances_of_each) + "-" + std::to_string(index % instances_of_each + 1);
+  };
   const auto ms = std::to_string(number) + " ms";
   const auto nth = std::to_string(who + 1) + ". ";
   switch (act) {
@@ -123,20 +132,22 @@ std::string Decision::text() const {
     case Act::lose_acks:
       return "lose " + std::to_string(number) + " acknowledgements";
     case Act::fail_commit:
-      return std::string("fail the next commit of ") + names.at(who) + (what == 0 ? " before" : " after") +
+      return std::string("fail the next commit of ") + roster.names.at(who) + (what == 0 ? " before" : " after") +
              " it took effect";
     case Act::fail_step:
       return std::string("fail ") + failing_steps[what].participant + "." + failing_steps[what].step + " " +
              std::to_string(number) + " times";
+    case Act::customer:
+      return "let the customer of order " + std::to_string(who) + " do " + std::to_string(what);
   }
   return "?";
 }
 
-Schedule random_schedule(std::uint64_t seed, bool with_sql) {
-  Chooser choose(seed, with_sql);
+Schedule random_schedule(std::uint64_t seed, const Roster& roster) {
+  Chooser choose(seed, roster);
   Schedule schedule;
   const auto length = 10 + choose.below(30);
-  const auto sagas = (with_sql ? 3 : 1) + choose.below(2);
+  const auto sagas = roster.least_orders + choose.below(2);
   for (std::size_t order = 0; order < sagas; ++order)
     schedule.push_back({Act::place, order, choose.below(2), choose.between(100, 400)});
   for (std::size_t i = 0; i < length; ++i) {

@@ -28,10 +28,27 @@ enum class Act {
   lose_acks,     ///< the next `number`
   fail_commit,   ///< the next one of participant `who`; `what` 1: after it took effect
   fail_step,     ///< step `what` throws the next `number` times
+  customer,      ///< the customer of order `who` does `what`, as the system defines it
 };
 
 /// `crash in a step`
 [[nodiscard]] std::string name_of(Act act);
+
+struct FailingStep {
+  const char* participant;
+  const char* step;
+};
+
+/// What the numbers of a decision stand for.
+struct Roster {
+  std::vector<std::string> names;  ///< of the participants
+  std::vector<FailingStep> failing_steps;
+  std::size_t least_orders = 1;
+  bool favours_last = false;  ///< the last participant gets a third of the choices
+};
+
+/// `with_sql`: for Cast::with_sql, with more orders, which compete for its rows.
+[[nodiscard]] const Roster& shop_roster(bool with_sql = false);
 
 /// Plain values: each means the same whatever is left out before it.
 struct Decision {
@@ -40,7 +57,7 @@ struct Decision {
   std::size_t what = 0;
   std::int64_t number = 0;
 
-  [[nodiscard]] std::string text() const;
+  [[nodiscard]] std::string text(const Roster& roster = shop_roster()) const;
 };
 
 using Schedule = std::vector<Decision>;
@@ -48,15 +65,7 @@ using Schedule = std::vector<Decision>;
 inline constexpr std::size_t participants = 4;
 inline constexpr std::size_t instances_of_each = 2;
 
-struct FailingStep {
-  const char* participant;
-  const char* step;
-};
-inline constexpr FailingStep failing_steps[] = {{"payment", "Authorize"}, {"inventory", "Reserve"},
-                                                {"payment", "Capture"},   {"payment", "Void"},
-                                                {"order", "Reject"},      {"order", "GiveUp"}};
-
-/// The same for the same seed. `with_sql`: for Cast::with_sql, with more orders, which compete for its rows.
-[[nodiscard]] Schedule random_schedule(std::uint64_t seed, bool with_sql = false);
+/// The same for the same seed.
+[[nodiscard]] Schedule random_schedule(std::uint64_t seed, const Roster& roster = shop_roster());
 
 }  // namespace simulation

@@ -6,7 +6,6 @@
 #include "runtime/dispatch/dispatcher.hpp"
 #include "scaffold/coverage/report.hpp"
 #include "unit/simulation/stage.hpp"
-#include "unit/simulation/variation.hpp"
 
 #include <algorithm>
 #include <array>
@@ -101,7 +100,7 @@ class Explorer {
 
   void run(Path path) {
     const SeededRandom random(exploration_seed);
-    Stage stage(cast_, flaw_, settings_of(exploration_seed));
+    Stage stage(cast_, flaw_, exploration_seed);
     Past past(cast_);
     try {
       for (const auto& decision : path.schedule) perform(stage, past, decision);

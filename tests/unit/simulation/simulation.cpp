@@ -3,7 +3,6 @@
 #include "core/random.hpp"
 #include "unit/simulation/shrink.hpp"
 #include "unit/simulation/stage.hpp"
-#include "unit/simulation/variation.hpp"
 
 #include <cstdlib>
 #include <exception>
@@ -16,22 +15,22 @@ std::optional<std::uint64_t> number_from(const char* variable) {
   return given == nullptr ? std::nullopt : std::optional<std::uint64_t>(std::strtoull(given, nullptr, 10));
 }
 
-std::string told(std::uint64_t seed, const Schedule& schedule, const Outcome& outcome) {
+std::string told(std::uint64_t seed, const Schedule& schedule, const Outcome& outcome, const Roster& roster) {
   std::ostringstream text;
   text << "QUADRILLE_SEED=" << seed << " reproduces it; " << schedule.size() << " decisions are enough:\n";
-  for (const auto& decision : schedule) text << "  " << decision.text() << "\n";
+  for (const auto& decision : schedule) text << "  " << decision.text(roster) << "\n";
   for (const auto& finding : outcome.findings) text << "  => " << finding << "\n";
   return text.str();
 }
 
-Schedule smallest(Cast& cast, std::uint64_t seed, Flaw flaw) {
-  return shrink(random_schedule(seed, cast.with_sql.has_value()),
-                [&](const Schedule& shorter) { return !simulate(cast, seed, shorter, flaw).findings.empty(); });
+Schedule smallest(SimulatedSystem& system, std::uint64_t seed, Flaw flaw) {
+  return shrink(system.schedule(seed),
+                [&](const Schedule& shorter) { return !simulate(system, seed, shorter, flaw).findings.empty(); });
 }
 
-Outcome simulate(Cast& cast, std::uint64_t seed, const Schedule& schedule, Flaw flaw) {
+Outcome simulate(SimulatedSystem& system, std::uint64_t seed, const Schedule& schedule, Flaw flaw) {
   const quadrille::SeededRandom random(seed);
-  Stage stage(cast, flaw, settings_of(seed));
+  Stage stage(system, flaw, seed);
   try {
     for (const auto& decision : schedule) {
       stage.perform(decision);

@@ -1,6 +1,6 @@
 #include "unit/simulation/stage.hpp"
 
-#include "shop/order/v1/order.pb.h"
+#include "unit/simulation/variation.hpp"
 #include "unit/simulation/verdict.hpp"
 
 #include <algorithm>
@@ -8,20 +8,15 @@
 #include <utility>
 
 namespace simulation {
-namespace {
-
-constexpr std::int64_t opening_money = 700;
-constexpr std::int64_t opening_stock = 3;
-
-}  // namespace
 
 using namespace quadrille;
 using namespace quadrille::testing;
 using std::chrono::milliseconds;
 
-Stage::Stage(Cast& cast, Flaw flaw, const Settings& settings) : World(settings), cast_(cast), flaw_(flaw), page_(settings.batch) {
-  for (std::size_t i = 0; i < participants + (cast.with_sql ? 1 : 0); ++i) {
-    auto& role = i < participants ? cast.roles[i] : cast.with_sql->role;
+Stage::Stage(SimulatedSystem& system, Flaw flaw, std::uint64_t seed)
+    : World(settings_of(seed)), system_(system), flaw_(flaw), page_(settings_of(seed).batch) {
+  for (const auto& member : system.members()) {
+    auto& role = member.role;
     ledgers_.push_back(std::make_unique<Ledger>(role.part.name(), history_));
     auto& ledger = *ledgers_.back();
     role.witness.on_run([this, &ledger](const StepRun& run) {
@@ -29,22 +24,19 @@ Stage::Stage(Cast& cast, Flaw flaw, const Settings& settings) : World(settings),
       (run.said.empty() ? history_.runs : ledger.runs[acting() ? owner() : ""]).push_back(run);
     });
     add(role, instances_of_each);
-    actors()[i]->store.on_moment([this, &ledger](memory::MemoryStore::Moment moment) {
+    actors().back()->store.on_moment([this, &ledger](memory::MemoryStore::Moment moment) {
       if (moment == memory::MemoryStore::Moment::after_commit) ledger.committed();
       reached(static_cast<Moment>(moment));
     });
-  }
-  if (cast.with_sql) {
-    actors().back()->store.use_tables_of(cast.with_sql->database);
-    stores_.back()->defer_sql_like(cast.with_sql->database);
+    if (member.database == nullptr) continue;
+    actors().back()->store.use_tables_of(*member.database);
+    stores_.back()->defer_sql_like(*member.database);
   }
   broker().on_moment([this](memory::MemoryBroker::Moment moment) {
     reached(static_cast<Moment>(static_cast<std::size_t>(moment) + 3));
   });
   broker().decide_fates([this](const std::string&, const Message&) { return next_fate(); });
-  stock("payment", "account/customer-0", opening_money);
-  stock("payment", "account/customer-1", opening_money);
-  stock("inventory", "item/clock", opening_stock);
+  system.begin(*this, seed);
 }
 
 Stage::~Stage() {
@@ -75,17 +67,12 @@ void Stage::stock(const std::string& participant, const std::string& resource, s
   transaction->commit();
 }
 
-void Stage::place(const Decision& decision) {
-  shop::order::v1::PlaceOrder order;
-  order.set_order_id("order-" + std::to_string(decision.who));
-  order.set_customer_id("customer-" + std::to_string(decision.what % 2));
-  order.set_item("clock");
-  order.set_quantity(static_cast<std::uint32_t>(decision.what + 1));
-  order.set_amount_cents(static_cast<std::uint64_t>(decision.number));
-  auto& orders = actor("order");
-  if (std::ranges::none_of(orders.instances, [this](auto i) { return instances()[i]->loops != nullptr; })) return;
-  orders.store.fail_next_commit(memory::MemoryStore::Fault::none);  // the edge tells its client, who would ask again
-  static_cast<void>(command(order));
+Stage::Instance* Stage::reach(const std::string& participant) {
+  auto& wanted = actor(participant);
+  const auto running = std::ranges::find_if(wanted.instances, [this](auto i) { return instances()[i]->loops != nullptr; });
+  if (running == wanted.instances.end()) return nullptr;
+  wanted.store.fail_next_commit(memory::MemoryStore::Fault::none);
+  return instances()[*running].get();
 }
 
 void Stage::reached(Moment moment) {
@@ -114,9 +101,11 @@ Stage::Fate Stage::next_fate() {
 void Stage::perform(const Decision& decision) {
   const auto& [act, who, what, number] = decision;
   const auto of_instance = [&, place = who]() -> Instance& { return *instances().at(place); };
+  const auto& failing_steps = system_.roster().failing_steps;
   switch (act) {
     case Act::place:
-      return place(decision);
+    case Act::customer:
+      return system_.act(*this, decision);
     case Act::step:
       return step_alone(of_instance(), all_loops.at(what));
     case Act::advance:
@@ -176,12 +165,13 @@ void Stage::come_to_rest() {
   fates_.clear();
   broker().lose_answers(0);
   broker().lose_acks(0);
-  for (const auto& failing : failing_steps) actor(failing.participant).role.witness.fail(failing.step, 0, {});
+  for (const auto& failing : system_.roster().failing_steps) actor(failing.participant).role.witness.fail(failing.step, 0, {});
   for (const auto& actor : actors()) actor->store.fail_next_commit(memory::MemoryStore::Fault::none);
   for (const auto& instance : instances()) {
     if (!instance->loops) start(*instance);
     instance->frozen = false;
   }
+  system_.recover(*this);
   constexpr int patience = 10'000;
   settle();
   for (int i = 0; i < patience; ++i) {
@@ -199,8 +189,7 @@ Outcome Stage::outcome() {
     judged.push_back({actors()[i]->role.part, actors()[i]->store, *ledgers_[i]});
   Outcome outcome{
       .findings = {}, .sagas = judge_end(judged, broker(), history_), .steps = history_.runs.size(), .faults = faults_};
-  if (cast_.with_sql)
-    for (const auto& finding : cast_.with_sql->audit(*actors().back()->store.begin())) history_.find(finding);
+  for (const auto& finding : system_.audit(*this)) history_.find(finding);
   outcome.findings = history_.findings;
   return outcome;
 }

@@ -2,11 +2,11 @@
 
 #include "memory/memory_broker.hpp"
 #include "testing/world.hpp"
-#include "unit/simulation/cast.hpp"
 #include "unit/simulation/decision.hpp"
 #include "unit/simulation/flaw.hpp"
 #include "unit/simulation/ledger.hpp"
 #include "unit/simulation/outcome.hpp"
+#include "unit/simulation/simulated_system.hpp"
 #include "unit/simulation/watched_broker.hpp"
 #include "unit/simulation/watched_store.hpp"
 
@@ -22,12 +22,15 @@ namespace simulation {
 /// The World of one run: carries out decisions, and has a ledger on everything that is committed.
 class Stage final : public quadrille::testing::World {
  public:
-  /// The cast outlives it.
-  Stage(Cast& cast, Flaw flaw, const Settings& settings);
+  /// The system outlives it.
+  Stage(SimulatedSystem& system, Flaw flaw, std::uint64_t seed);
   ~Stage() override;
   Stage(const Stage&) = delete;
   Stage& operator=(const Stage&) = delete;
 
+  void stock(const std::string& participant, const std::string& resource, std::int64_t amount);
+  /// A running instance that can take a request, or null. A client would send it again after a failed commit.
+  [[nodiscard]] Instance* reach(const std::string& participant);
   void perform(const Decision& decision);
   /// Whatever was planned for the middle of steps to come has hit one.
   [[nodiscard]] bool all_came_to_pass() const { return ambushes_.empty() && fates_.empty(); }
@@ -51,13 +54,11 @@ class Stage final : public quadrille::testing::World {
   quadrille::Store& store_of(const Instance& instance) override;
   quadrille::Broker& broker_of(const Instance& instance) override;
   [[nodiscard]] std::string owner() const { return acting()->loops->leases().owner(); }
-  void stock(const std::string& participant, const std::string& resource, std::int64_t amount);
-  void place(const Decision& decision);
   void step_alone(Instance& instance, Loop loop);
   void reached(Moment moment);
   Fate next_fate();
 
-  Cast& cast_;
+  SimulatedSystem& system_;
   const Flaw flaw_;
   const std::size_t page_;  ///< a seed with small batches has small pages of events too
   History history_;
