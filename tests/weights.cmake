@@ -40,7 +40,7 @@ weigh(1 1.8 Each/HiresOnFailingPorts BillingOnFailingPorts)
 
 # These tests of the quick programs get the label `full`, and run only with tools/test --all.
 set(full
-  # Slow tests of the shop and the older forms.
+  # Slow tests of the shop.
   Explorer.TakesEveryWay Explorer.FindsEachBrokenPromise CallExplorer.FindsThePlainRecipe
   Each/BrokenPromise Fuzz.TheSameSeed Fuzz.WhatTheFramework Fuzz.TheSmallestCase Fuzz.AVariation ShopChoreography
   # Slow tests of frozen features.

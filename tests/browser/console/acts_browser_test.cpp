@@ -82,7 +82,8 @@ TEST_F(ConsoleActs, ShowsAndSettlesACallWithAnUnknownResult) {
   ASSERT_TRUE(system_.await_sagas("COMPLETED", 1));
   system_.sql(system_.system().owner_url("shipping"), "UPDATE quadrille.calls SET status = 3");
   const auto saga = saga_of("o-0");
-  const auto shown = "document.getElementById('main').innerText.includes('" + saga + ":Book:do')";
+  const std::string key = system_.get("/api/calls")["calls"].at(0).at("key");
+  const auto shown = "document.getElementById('main').innerText.includes('" + key + "')";
   open("#/saga/" + saga);
   browser_.await(shown);
   go("#/parked");

@@ -25,7 +25,7 @@ TEST_F(ToTest, GeneratedTestsAnswerSqlAndOutsideCallsFromTheRecording) {
 
   std::string source;
   for (const auto& [name, participant] :
-       Replacements{{"Healthy", "payment"}, {"Retrying", "payment"}, {"Redacted", "shipping"}}) {
+       Replacements{{"Healthy", "payment"}, {"Retrying", "payment"}, {"Redacted", "inventory"}}) {
     expect_answer(generate(name, participant), 0);
     source += replaced(content(at(name + ".cpp")), {{"namespace {", "namespace " + name + " {"}});
   }
@@ -42,7 +42,7 @@ TEST_F(ToTest, GeneratedTestsAnswerSqlAndOutsideCallsFromTheRecording) {
   expect_answer(
       run({"sh", "-c", compile_command(write("all.cpp", source) + " " + QUADRILLE_MUTANT_OBJECTS, at("all"))}), 0);
   expect_answer(run({at("all")}), 1,
-                {"OK ] PaymentCase.Healthy", "OK ] ShippingCase.Redacted", "FAILED  ] PaymentCase.Corrected",
+                {"OK ] PaymentCase.Healthy", "OK ] InventoryCase.Redacted", "FAILED  ] PaymentCase.Corrected",
                  "but it did:", "the recorded call was not answered",
                  "no answer for the outside call 'score private-row", "FAILED  ] ShippingCase.NewCall"});
   expect_answer(run({at("all"), "--gtest_filter=*NewCall"}, {{"MUTATION", "second-call"}}), 0, {"PASSED  ] 1 test"});
