@@ -214,9 +214,9 @@ class Explorer {
     result_.findings = stage.outcome().findings;
     if (!result_.findings.empty()) result_.failing = path.schedule;
     for (const auto& run : stage.history().runs) {
-      if (run.again) continue;
       for (auto& branch : result_.branches) {
         if (branch.participant != run.participant || branch.step != run.step) continue;
+        if (run.again && !branch.said.empty()) continue;  // a run that the rules skip has still got its trigger
         const auto takes = [&](std::string_view said) { return coverage::taken_by(branch, run.trigger, said); };
         if (run.said.empty() ? takes(coverage::nothing) : std::ranges::any_of(run.said, takes)) ++branch.times;
       }
