@@ -21,7 +21,7 @@ std::string describe_stuck(Choreography& system, const std::string& saga) {
 std::vector<std::span<const CallFault>> run_with_faults(const Story& story, const FaultPlan& plan,
                                                         CallExploration& found) {
   FakeProvider provider;
-  Choreography system;
+  Choreography system(1, Choreography::CatchUp::off);
   std::vector<std::span<const CallFault>> requests;
   std::string faults;
   CallFaults injected(system, provider, [&](const std::string& request, auto possible) -> const CallFault* {

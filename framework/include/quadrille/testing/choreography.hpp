@@ -52,12 +52,7 @@ class Choreography {
   enum class CatchUp { off, on };
 
   /// `seed`: of ids and jitter. The same seed, the same run.
-  /// Catching up is on by default in a project that defines QUADRILLE_TESTS_CATCH_UP, as new projects do.
-#ifdef QUADRILLE_TESTS_CATCH_UP
   explicit Choreography(std::uint64_t seed = 1, CatchUp catch_up = CatchUp::on);
-#else
-  explicit Choreography(std::uint64_t seed = 1, CatchUp catch_up = CatchUp::off);
-#endif
   ~Choreography();
   Choreography(const Choreography&) = delete;
   Choreography& operator=(const Choreography&) = delete;

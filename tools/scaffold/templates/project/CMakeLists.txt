@@ -18,7 +18,6 @@ option(BUILD_TESTING "Build the tests" ON)
 if(BUILD_TESTING)
   find_package(GTest REQUIRED)
   enable_testing()
-  add_compile_definitions(QUADRILLE_TESTS_CATCH_UP)  # the timers of a Choreography wait for earlier messages, as in production
   include(GoogleTest)
   set(CMAKE_GTEST_DISCOVER_TESTS_DISCOVERY_MODE PRE_TEST)  # instead of after each link
 endif()
