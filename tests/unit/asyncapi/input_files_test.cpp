@@ -3,18 +3,21 @@
 
 #include "checker/asyncapi/application.hpp"
 #include "checker/asyncapi/discovery.hpp"
-#include "unit/checker/digests.hpp"
+#include "unit/checker/golden.hpp"
+#include "unit/checker/rows.hpp"
+
+#include <set>
 
 namespace quadrille::asyncapi::input_files {
 namespace {
 
-using digests::row;
+using printed::row;
 
 class AsyncApiFiles : public InputFiles {
  protected:
-  /// For each file, a letter for the list that has it, or for the severity of its finding. `text` gets the details.
+  /// For each file, a letter for the list that has it, or for the severity of its finding. `messages` gets their texts.
   static std::string sorted(const std::vector<std::filesystem::path>& paths,
-                            const std::vector<std::filesystem::path>& files, std::string& text) {
+                            const std::vector<std::filesystem::path>& files, std::set<std::string>& messages) {
     Documents documents;
     std::map<std::filesystem::path, char> letters;
     try {
@@ -31,7 +34,7 @@ class AsyncApiFiles : public InputFiles {
     for (const auto& finding : documents.findings()) {
       letters[finding.location.file] = name_of(finding.severity)[0];
       // The words of the parsers differ between their versions.
-      text += row(finding.code, finding.about, finding.message, finding.hint.substr(0, finding.hint.find(':')));
+      messages.insert(row(finding.code, finding.message, "|", finding.hint.substr(0, finding.hint.find(':'))));
     }
     std::string line;
     for (const auto& file : files) line += letters.contains(file) ? letters[file] : '.';
@@ -67,7 +70,8 @@ TEST_F(AsyncApiFiles, AreSortedByTheirNamesAndContents) {
       "events/group/q/index.mdx domains/group/r/index.md systems/group/s/index.md services/p/versioned/1/index.md "
       "eventcatalog.config.js";
   const auto document = write("document.yaml", "asyncapi: 3.0.0");
-  digests::Digests golden("sorted-files.txt");
+  std::string table;
+  std::set<std::string> messages;
   for (const std::string content :
        {"asyncapi: 3.0.0", "{asyncapi: v3, info: {}}", "asyncapi: v3", "asyncapi: [", "asyncapi: 3.0.0\na: [",
         "a: [\nasyncapi: 3.0.0", "a: [\n  asyncapi: 3.0.0", "{\n  \"asyncapi\": \"3.0.0\",", "asyncapi:\n  3a: [",
@@ -76,17 +80,17 @@ TEST_F(AsyncApiFiles, AreSortedByTheirNamesAndContents) {
     std::vector<std::filesystem::path> files;
     std::istringstream words(names);
     for (std::string name; words >> name;) files.emplace_back(write("all/" + name, content));
-    std::string text;
-    auto line = " " + sorted({at("all")}, files, text) + " ";
-    for (const auto& file : files) line += sorted({document, file}, {file}, text);
+    auto line = " " + sorted({at("all")}, files, messages) + " ";
+    for (const auto& file : files) line += sorted({document, file}, {file}, messages);
     write("all/z.proto", "import 'quadrille/v1/options.proto';");
-    line += " " + sorted({at("all")}, files, text);
+    line += " " + sorted({at("all")}, files, messages);
     std::filesystem::remove(at("all/z.proto"));
     for (const std::filesystem::path file : {write("lone/a.yaml", content), write("site/events/a/index.md", content)})
-      line += " " + sorted({file.parent_path()}, {file}, text);
-    golden.add(replaced(content, {{"\n", "|"}}), text, line);
+      line += " " + sorted({file.parent_path()}, {file}, messages);
+    table += replaced(content, {{"\n", "|"}}) + ":" + line + "\n";
   }
-  golden.expect_unchanged();
+  for (const auto& message : messages) table += message;
+  expect_golden("sorted-files.txt", table);
 }
 
 TEST_F(AsyncApiFiles, HaveTheValuesOfTheirAliasesAndReferences) {

@@ -3,14 +3,16 @@
 #include "checker/asyncapi/publish_meaning.hpp"
 #include "support/input_files.hpp"
 #include "unit/asyncapi/random_text.hpp"
-#include "unit/checker/digests.hpp"
+#include "unit/checker/golden.hpp"
+#include "unit/checker/rows.hpp"
 
 #include <array>
+#include <regex>
 
 namespace quadrille::asyncapi::random_documents {
 namespace {
 
-using digests::row;
+using printed::row;
 
 // A part between ( and ) may stand behind a $ref.
 const std::map<std::string, std::string> grammar{
@@ -87,46 +89,92 @@ std::string damaged(std::string text, RandomText& random) {
                              "a.yaml#/info|b.yaml|#/channels/<c|d>|#/operations/p/channel|#/components/messages>'}>"));
 }
 
+std::string fields_of(const Design& design) {
+  auto text =
+      row(design.comments, design.domains, design.protocols, design.assumed, design.guessed, design.guessed_steps);
+  for (const auto& service : design.model.participants) {
+    text += row(service.name, service.service, service.owner, service.description, service.external);
+    for (const auto& step : service.steps) {
+      text +=
+          row(" step", step.full_name(), step.rpc, step.input, step.start, step.triggers, step.trigger_fields.size());
+      for (const auto& group : step.outcomes) text += row("  sends", group.events);
+    }
+  }
+  for (const auto& [name, event] : design.model.events) {
+    const auto& origin = design.origins.at(name);
+    text += row(name, event.short_name, event.context, event.subject, event.command_to, origin.description,
+                origin.likely_cause, origin.sender_is_needed);
+    for (const auto& field : event.fields) text += row(" field", field.name, field.type);
+  }
+  // Findings are ordered by their places, which a $ref changes.
+  std::set<std::string> findings;
+  for (const auto& finding : check_design(design)) findings.insert(printed::rows({finding}));
+  std::set<std::string> gaps;
+  for (const auto& finding : gaps_in_design(design)) gaps.insert(finding.code);
+  return text + row(findings, gaps);
+}
+
+using Texts = std::set<std::string>;
+
+/// The steps and the events fit together.
+void expect_consistent(const Design& design) {
+  std::map<std::string, Texts> senders;
+  std::map<std::string, Texts> receivers;
+  for (const auto& service : design.model.participants)
+    for (const auto& step : service.steps) {
+      for (const auto& event : step.triggers) receivers[event].insert(service.name);
+      for (const auto& event : step.emits()) senders[event].insert(service.name);
+    }
+  Texts described;
+  for (const auto& [name, event] : design.model.events) {
+    EXPECT_TRUE(senders.contains(name) || receivers.contains(name)) << name;
+    EXPECT_TRUE(senders.contains(name) ? senders[name].contains(event.context) : event.context == "its sender") << name;
+    EXPECT_TRUE(event.command_to.empty() || receivers[name].contains(event.command_to)) << name;
+    described.insert(name);
+    for (const auto& field : event.fields) described.insert(name + "." + field.name);
+  }
+  for (const auto* users : {&senders, &receivers})
+    for (const auto& [name, services] : *users) EXPECT_TRUE(design.model.events.contains(name)) << name;
+  for (const auto& [name, comment] : design.comments) EXPECT_TRUE(described.contains(name)) << name;
+  for (const auto& [event, service] : design.assumed) EXPECT_TRUE(receivers[event].contains(service)) << event;
+  for (const auto& [event, service] : design.guessed) EXPECT_TRUE(senders[event].contains(service)) << event;
+}
+
+/// The steps of a service that begin with `prefix`, and the addresses that they send to. No other operation changes
+/// these.
+Texts own_part(const Design& design, const std::string& service, const std::string& prefix) {
+  Texts parts;
+  const auto* participant = design.model.find_participant(service);
+  if (participant == nullptr) return parts;
+  for (const auto& step : participant->steps) {
+    if (!step.name.starts_with(prefix)) continue;
+    parts.insert(step.name.substr(0, step.name.find(" (")));
+    for (const auto& event : step.emits()) parts.insert("sends to " + design.model.events.at(event).subject);
+  }
+  return parts;
+}
+
+std::map<std::string, std::string> amqp_grammar() {
+  auto rules = grammar;
+  rules.insert({{"protocol", "amqp"}, {"dot", "."}, {"binding", "%amqp;"}, {"routing", "amqp: {cc: [orders.eu]}"}});
+  return rules;
+}
+
 class RandomDocuments : public InputFiles {
  protected:
-  [[nodiscard]] std::string read(const std::string& folder, std::optional<bool> publish_sends = {}) const {
-    std::string text;
-    try {
-      const auto input = read_input({at(folder)}, publish_sends);
-      text = row(input.account.caption, input.account.notes, input.account.unread, input.damage.empty());
-      if (input.design) text += fields_of(*input.design);
-    } catch (const InputError& error) {
-      text = error.problem;
-    } catch (const std::runtime_error& error) {
-      text = error.what();
-    }
-    return replaced(text, {{at(folder), ""}});
+  [[nodiscard]] Design design_in(const std::string& folder) const {
+    auto design = read_input({at(folder)}, false).design.value_or(Design());
+    expect_consistent(design);
+    return design;
   }
 
- private:
-  static std::string fields_of(const Design& design) {
-    auto text =
-        row(design.comments, design.domains, design.protocols, design.assumed, design.guessed, design.guessed_steps);
-    for (const auto& service : design.model.participants) {
-      text += row(service.name, service.service, service.owner, service.description, service.external);
-      for (const auto& step : service.steps) {
-        text +=
-            row(" step", step.full_name(), step.rpc, step.input, step.start, step.triggers, step.trigger_fields.size());
-        for (const auto& group : step.outcomes) text += row("  sends", group.events);
-      }
-    }
-    for (const auto& [name, event] : design.model.events) {
-      const auto& origin = design.origins.at(name);
-      text += row(name, event.short_name, event.context, event.subject, event.command_to, origin.description,
-                  origin.likely_cause, origin.sender_is_needed);
-      for (const auto& field : event.fields) text += row(" field", field.name, field.type);
-    }
-    // Findings are ordered by their places, which a $ref changes.
-    std::set<std::string> findings;
-    for (const auto& finding : check_design(design)) findings.insert(digests::rows({finding}));
-    std::set<std::string> gaps;
-    for (const auto& finding : gaps_in_design(design)) gaps.insert(finding.code);
-    return text + row(findings, gaps);
+  /// All that is read from a folder, without its path.
+  [[nodiscard]] std::string read(const std::string& folder) const {
+    const auto input = read_input({at(folder)}, {});
+    const auto design = input.design.value_or(Design());
+    expect_consistent(design);
+    const auto account = row(input.account.caption, input.account.notes, input.account.unread, input.damage);
+    return replaced(account + fields_of(design), {{at(folder), ""}});
   }
 };
 
@@ -146,43 +194,80 @@ TEST_F(RandomDocuments, GiveTheSameDesignWithTheirPartsBehindReferences) {
       {"<ibmmq|jms|other>", "/",
        "<ibmmq: {<topic: {<string|objectName>: orders}|queue: {objectName: billing}>}|jms: {destination: orders}>",
        "jms: {}"}};
-  digests::Digests golden("documents.txt");
-  for (unsigned seed = 0; seed < 120; ++seed) {
+  for (unsigned seed = 0; seed < 80; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
     const auto& [protocol, dot, binding, routing] = protocols[seed % protocols.size()];
     auto rules = grammar;
     rules.insert({{"protocol", protocol}, {"dot", dot}, {"binding", binding}, {"routing", routing}});
     RandomText random(seed, rules);
-    const bool compares = seed % 3 == 0;
     for (const std::string name : {"a", "b", "c", "d"}) {
       random.define("title", name == "d" ? "<a|d|d>" : name);
       const auto document = random("%document;");
       write("plain/" + name + ".yaml", with_parts(document, false));
-      if (compares) write("referenced/" + name + ".yaml", with_parts(document, true));
+      write("referenced/" + name + ".yaml", with_parts(document, true));
     }
-    const auto design = read("plain");
-    EXPECT_EQ(compares ? read("referenced") : design, design) << "seed " << seed;
-    golden.add(std::to_string(seed), design, " " + std::to_string(occurrences(design, " step ")) + " steps");
+    EXPECT_EQ(read("referenced"), read("plain"));
   }
-  golden.expect_unchanged();
 }
 
-TEST_F(RandomDocuments, WithWrongValuesLoseOnlyThoseParts) {
-  auto rules = grammar;
-  rules.insert({{"protocol", "amqp"}, {"dot", "."}, {"binding", "%amqp;"}, {"routing", "amqp: {cc: [orders.eu]}"}});
-  digests::Digests golden("damaged-documents.txt");
-  for (unsigned seed = 0; seed < 80; ++seed) {
-    RandomText random(seed, rules);
-    for (const std::string name : {"a", "b"}) {
-      random.define("title", name);
-      auto document = random("%document;");
-      for (int i = 0; i < 4; ++i) document = damaged(document, random);
-      write("damaged/" + name + ".yaml", with_parts(document, seed % 4 == 0));
-    }
-    const auto text = read("damaged");
-    EXPECT_THAT(text, Not(HasSubstr("invalid YAML"))) << "seed " << seed;
-    golden.add(std::to_string(seed), text, " " + std::to_string(occurrences(text, " step ")) + " steps");
+TEST_F(RandomDocuments, HaveAllThatTheyDeclareInTheirDesign) {
+  write("shop/orders.yaml", R"(asyncapi: 3.0.0
+info: {title: orders, description: Sells, contact: {name: red}, tags: [{name: sales}]}
+servers: {one: {protocol: nats}}
+channels:
+  charge: {address: 'charge.{region}', messages: {Charge: {summary: Asks, payload: {properties: {cents: {type: integer}}}}}}
+  charged: {address: charged, messages: {Charged: {}}}
+  rates: {address: rates, messages: {Rate: {payload: {properties: {id: {type: string, format: uuid, description: Its id}}}}}}
+operations:
+  ask: {action: send, channel: {$ref: '#/channels/charge'}, reply: {channel: {$ref: '#/channels/charged'}}}
+  convert: {action: receive, channel: {$ref: '#/channels/rates'}}
+)");
+  write("shop/billing.yaml", R"(asyncapi: 2.6.0
+info: {title: billing, x-quadrille-owner: blue}
+channels:
+  charge.eu: {publish: {operationId: handleCharge, message: {name: Charge}}}
+  charged: {subscribe: {operationId: sendCharged, message: {name: shop.v1.Charged}}}
+x-quadrille-steps: [{name: book, receives: [Charge], sends: [shop.v1.Charged]}]
+)");
+  expect_golden("asyncapi-design.txt", read("shop"));
+}
+
+TEST_F(RandomDocuments, WithWrongValuesLeaveTheOtherDocumentsWhole) {
+  for (unsigned seed = 0; seed < 40; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    RandomText random(seed, amqp_grammar());
+    random.define("title", "a");
+    write("damaged/a.yaml", with_parts(random("%document;"), false));
+    std::filesystem::remove(at("damaged/b.yaml"));
+    const auto alone = own_part(design_in("damaged"), "a", "");
+    random.define("title", "b");
+    auto document = random("%document;");
+    for (int i = 0; i < 4; ++i) document = damaged(document, random);
+    write("damaged/b.yaml", with_parts(document, seed % 4 == 0));
+    const auto design = design_in("damaged");
+    EXPECT_THAT(own_part(design, "a", ""), testing::IsSupersetOf(alone));
+    EXPECT_THAT(printed::rows(check_design(design)), Not(HasSubstr("invalid YAML")));
   }
-  golden.expect_unchanged();
+}
+
+TEST_F(RandomDocuments, WithAWrongValueInAnOperationKeepTheirOtherOperation) {
+  int kept = 0;
+  for (unsigned seed = 0; seed < 60; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    RandomText random(seed, amqp_grammar());
+    const auto rest = random(
+        "{asyncapi: 3.0.0, info: {title: a}, components: {messages: {OrderPlaced: {}}}, "
+        "channels: {c: %channel3;, d: %channel3;}, operations: {q: %operation3;, ");
+    const auto other_operation = [&](const std::string& operation) {
+      write("one/a.yaml", with_parts(rest + operation + "}", false));
+      return own_part(design_in("one"), "a", "q");
+    };
+    const auto operation = random("p: %operation3;");
+    const auto whole = other_operation(operation);
+    EXPECT_EQ(other_operation(damaged(operation, random)), whole);
+    kept += whole.empty() ? 0 : 1;
+  }
+  EXPECT_GT(kept, 30);
 }
 
 TEST_F(RandomDocuments, FindingsNameFiveServicesAndCountTheOthers) {
@@ -216,7 +301,37 @@ TEST_F(RandomDocuments, OnlyALoopWithoutAGuessedStepIsAnError) {
             "x-quadrille-guess in the saved documents\n");
 }
 
-TEST_F(RandomDocuments, OfACatalogKeepTheirDesign) {
+/// The messages in the line of a page that has this key, without those that they trigger.
+Texts listed_under(const std::string& key, const std::string& page) {
+  static const std::regex name("Placed|Paid|Charge|Other");
+  const auto from = page.find("\n" + key + ": ");
+  if (from == std::string::npos) return {};
+  const auto to = std::min(page.find('\n', from + 1), page.find("triggers", from));
+  const auto line = page.substr(from, to - from);
+  return {std::sregex_token_iterator(line.begin(), line.end(), name), std::sregex_token_iterator()};
+}
+
+/// The service has the connections, the owner and the summary of its page.
+void expect_service_of_page(const Design& design, const std::string& file) {
+  const auto page = content(file);
+  const auto service = std::ranges::find(design.model.participants, file,
+                                         [](const auto& participant) { return participant.location.file; });
+  ASSERT_NE(service, design.model.participants.end()) << file;
+  Texts sent;
+  Texts received;
+  for (const auto& step : service->steps) {
+    for (const auto& event : step.emits()) sent.insert(design.model.events.at(event).subject);
+    for (const auto& event : step.triggers) received.insert(design.model.events.at(event).subject);
+  }
+  EXPECT_THAT(sent, testing::IsSupersetOf(listed_under("sends", page)));
+  EXPECT_THAT(received, testing::IsSupersetOf(listed_under("receives", page)));
+  std::smatch owner;
+  std::regex_search(page, owner, std::regex("red|blue|green"));
+  EXPECT_EQ(service->owner, owner.str());
+  EXPECT_EQ(service->description, occurrences(page, "summary") > 0 ? "Sells" : "");
+}
+
+TEST_F(RandomDocuments, OfACatalogHaveWhatThePageOfAServiceLists) {
   const std::map<std::string, std::string> rules{
       {"message", "<Placed|Paid|Charge|Other>"},
       {"list", "<[%message;]|[{id: %message;}, %message;]|%message;|[{version: 1}, %message;]>"},
@@ -228,8 +343,9 @@ TEST_F(RandomDocuments, OfACatalogKeepTheirDesign) {
       {"event", "summary: Happened\n<|producers: [%id;]\n><|consumers: [%id;, %id;]\n>"},
       {"group",
        "<|name: Big\n><|<services|agents|data-products>: [%id;]\n><|systems: [core]\n><||<sends|receives>: %list;\n>"}};
-  digests::Digests golden("catalogs.txt");
   for (unsigned seed = 0; seed < 50; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    std::vector<std::string> pages;
     RandomText random(seed, rules);
     const auto folder = std::to_string(seed) + "/";
     for (const auto& [place, page] : std::vector<std::pair<std::string, std::string>>{
@@ -241,17 +357,20 @@ TEST_F(RandomDocuments, OfACatalogKeepTheirDesign) {
              {"<domains|subdomains>/sales", "id: sales\n%group;"},
              {"<|domains/sales/>systems/core", "id: core\n%group;"}}) {
       const auto path = folder + random(place);
-      write(path + (seed % 2 == 0 ? "/index.md" : "/index.mdx"), "---\n" + random(page) + "---\nText\n");
+      pages.push_back(
+          write(path + (seed % 2 == 0 ? "/index.md" : "/index.mdx"), "---\n" + random(page) + "---\nText\n"));
       if (random.below(6) == 0)
         write(
             path + "/asyncapi.yaml",
             random(
                 "asyncapi: 2.6.0\ninfo: {title: <shop|mail>}\nchannels: {x: {publish: {message: {name: %message;}}}}"));
     }
-    const auto design = read(folder);
-    golden.add(std::to_string(seed), design, " " + std::to_string(occurrences(design, " step ")) + " steps");
+    const auto design = design_in(folder);
+    expect_service_of_page(design, pages.front());
+    const bool is_request = pages.at(4).find("/events/") == std::string::npos;
+    for (const auto& [name, event] : design.model.events)
+      EXPECT_TRUE(event.command_to.empty() || (event.subject == "Charge" && is_request)) << name;
   }
-  golden.expect_unchanged();
 }
 
 /// s or r if the wording shows that the service sends or receives, and - if it does not.

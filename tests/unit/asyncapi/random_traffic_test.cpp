@@ -3,15 +3,53 @@
 #include "checker/asyncapi/observe/flows.hpp"
 #include "checker/asyncapi/observe/mined_saga.hpp"
 #include "unit/asyncapi/random_text.hpp"
-#include "unit/checker/digests.hpp"
+#include "unit/checker/golden.hpp"
+#include "unit/checker/rows.hpp"
+
+#include <gmock/gmock.h>
 
 namespace quadrille::observe::random_traffic {
 namespace {
 
-using digests::row;
+using printed::row;
 using std::chrono::milliseconds;
 
-TEST(RandomTraffic, KeepsTheAttributesOfEachMessage) {
+/// Nothing is made up, and each identifier can be asked for by its name.
+void expect_own_values(const Message& message) {
+  const MessageFields fields(message);
+  const auto sample = fields.sample();
+  const auto text = row(message.subject, message.headers, message.payload);
+  for (const auto& value : {sample.type, sample.source, sample.id, sample.cause, sample.key, sample.correlation})
+    EXPECT_THAT(text, testing::HasSubstr(value));
+  for (const auto& [name, value] : fields.identifiers()) {
+    EXPECT_THAT(text, testing::HasSubstr(value));
+    EXPECT_THAT(text, testing::HasSubstr(fields.value(name)));
+    EXPECT_NE(fields.value(name), "") << name << " in" << text;
+  }
+  EXPECT_EQ(fields.has_in_bytes("o-17"), message.payload.ends_with("x o-17 y")) << text;
+}
+
+/// A header of a known convention decides its attribute, whatever the payload says.
+void expect_headers_to_win(Message message, RandomText& random) {
+  const auto trace =
+      split_at(' ', random("<traceparent 00-t1-s-01|X-Amzn-Trace-Id <Self=1;|>Root=t1|b3 t1-s|uber-trace-id t1<:s:0:1|"
+                           "GT3As>|sentry-trace t1-s-1|X-B3-TraceId t1|x-datadog-trace-id t1>"));
+  auto context = trace.at(1);
+  std::ranges::replace(context, '>', '%');
+  message.headers = {{trace.at(0), context},
+                     {random("<ce-type|event-type|X-Message-Type|type>"), "Paid"},
+                     {random("<ce-source|producer|X-Service-Name>"), "till"},
+                     {random("<ce-id|event-id|Nats-Msg-Id>"), "m2"},
+                     {random("<ce-causationid|causation-id>"), "m1"},
+                     {random("<ce-sagaid|X-Correlation-Id|saga_id>"), "s1"}};
+  if (message.payload.find("specversion") != std::string::npos) return;  // a CloudEvent's members count as headers
+  const auto sample = MessageFields(message).sample();
+  EXPECT_EQ(row(sample.type, sample.source, sample.id, sample.cause, sample.correlation, sample.trace),
+            " Paid till m2 m1 s1 t1\n")
+      << row(message.headers, message.payload);
+}
+
+TEST(RandomTraffic, HasTheAttributesThatEachMessageStates) {
   RandomText random(1,
                     {{"name",
                       "<type|event|eventName|event_type|messageType|detail-type|source|service|serviceName|producer|id|"
@@ -21,33 +59,21 @@ TEST(RandomTraffic, KeepsTheAttributesOfEachMessage) {
                       "Book|o-17|17|2024-01-02|abc12345|abc1234|ab12cdef|>"},
                      {"member", R"("%name;": <"%text;"|"%text;"|"%text;"|17|2.0|true|null>)"},
                      {"object", "{%member;, \"userKey\": \"%text;\"}"}});
-  digests::Digests golden("samples.txt");
-  for (int group = 0; group < 20; ++group) {
-    std::string text;
-    for (int i = 0; i < 20; ++i) {
-      Message message;
-      message.subject = random("orders.<placed|17.paid|eu.o-17>");
-      message.payload = random(
-          R"(<| ><{%member;}|%object;|{"<data|payload|detail|meta|headers|order>": %object;, %member;}|{"specversion": "1.0", "<data|more>": %object;, %member;}|{"specversion": "1.0", "data_base64": "eyJvcmRlcklkIjo1fQ=="}|[%object;]|x o-17 y|xo-17|o-17x>)");
-      for (auto count = random.below(3); count > 0; --count) {
-        const auto header =
-            split_at(' ', random("<<|X-|x-|ce-|ce->%name; v%text;|traceparent 00-t1-s<-01|>|X-Amzn-Trace-Id "
-                                 "Self=1;Root=r1|<b3|uber-trace-id|sentry-trace> "
-                                 "t2<-s|:s|>|<X-B3-TraceId|x-datadog-trace-id|Nats-Msg-Id> t3>"));
-        message.headers.insert(message.headers.end(), {header.at(0), header.at(1)});
-      }
-      const MessageFields fields(message);
-      const auto sample = fields.sample();
-      text += row(message.subject, message.headers, message.payload) +
-              row(" =",
-                  std::vector{sample.type, sample.source, sample.id, sample.cause, sample.key, sample.correlation,
-                              sample.trace},
-                  fields.identifiers(), fields.has_in_bytes("o-17"), fields.value("subject:3,subject:0,data.userKey"),
-                  fields.value("order_id,ce-type,/order/userKey,trace-id,correlation-id"));
+  for (int i = 0; i < 300; ++i) {
+    Message message;
+    message.subject = random("orders.<placed|17.paid|eu.o-17>");
+    message.payload = random(
+        R"(<| ><{%member;}|%object;|{"<data|payload|detail|meta|headers|order>": %object;, %member;}|{"specversion": "1.0", "<data|more>": %object;, %member;}|{"specversion": "1.0", "data_base64": "eyJvcmRlcklkIjo1fQ=="}|[%object;]|x o-17 y|xo-17|o-17x>)");
+    for (auto count = random.below(3); count > 0; --count) {
+      const auto header =
+          split_at(' ', random("<<|X-|x-|ce-|ce->%name; v%text;|traceparent 00-t1-s<-01|>|X-Amzn-Trace-Id "
+                               "Self=1;Root=r1|<b3|uber-trace-id|sentry-trace> "
+                               "t2<-s|:s|>|<X-B3-TraceId|x-datadog-trace-id|Nats-Msg-Id> t3>"));
+      message.headers.insert(message.headers.end(), {header.at(0), header.at(1)});
     }
-    golden.add(std::to_string(group), text);
+    expect_own_values(message);
+    expect_headers_to_win(message, random);
   }
-  golden.expect_unchanged();
 }
 
 TEST(RandomTraffic, TakesFewAndShortIdentifiersFromAMessage) {
@@ -110,70 +136,134 @@ Facts random_facts(RandomText& random) {
   return facts;
 }
 
-TEST(RandomTraffic, KeepsItsDescription) {
-  digests::Digests golden("observations.txt");
-  for (unsigned seed = 0; seed < 50; ++seed) {
-    RandomText random(seed, {});
-    const auto facts = random_facts(random);
-    const auto observation = describe(facts, "nats://user@server");
-    auto text = row(observation.account.caption, observation.account.notes, observation.account.unread);
-    std::string names;
-    for (const auto& service : observation.services) {
-      text += row(service.file, service.document);
-      names += (names.empty() ? " " : ", ") + service.name;
-    }
-    if (seed % 5 == 0) {
-      const auto flows = find_flows(facts);
-      text += row(flows.correlation, flows.name_of({"orders.done.k"}, "k"),
-                  flows.name_of({"events.payments.failed.7"}, ""));
-      const auto input = asyncapi::read_observation(observation);
-      if (const auto& design = input.design)
-        text += row(design->name, input.account.caption, design->assumed, design->guessed_steps) +
-                digests::rows(check_design(*design));
-    }
-    golden.add(std::to_string(seed), text, names);
+/// Each consumer belongs to one service, and each sampled message has a sender.
+void expect_all_traffic(const Facts& facts, const Flows& flows) {
+  std::set<std::string> consumers;
+  std::set<std::string> sent;
+  for (const auto& [name, service] : flows.services) {
+    consumers.insert(service.consumers.begin(), service.consumers.end());
+    for (const auto& use : service.sends) sent.insert(use.name);
   }
-  golden.expect_unchanged();
+  std::set<std::string> durables;
+  for (const auto& stream : facts.streams) {
+    for (const auto& consumer : stream.consumers) {
+      durables.insert(consumer.name);
+      if (consumer.service.empty()) continue;
+      EXPECT_THAT(flows.services.at(consumer.service).consumers, testing::Contains(consumer.name));
+    }
+    for (const auto& sample : stream.samples)
+      EXPECT_THAT(sent, testing::Contains(flows.name_of(sample, sample.subject.substr(sample.subject.rfind('.') + 1))));
+  }
+  EXPECT_EQ(consumers, durables);
 }
 
-TEST(RandomTraffic, KeepsItsMinedSaga) {
+TEST(RandomTraffic, IsDescribedCompletelyInDocumentsThatCanBeRead) {
+  for (unsigned seed = 0; seed < 30; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    RandomText random(seed, {});
+    auto facts = random_facts(random);
+    if (seed % 5 == 0) facts.unlisted = facts.unsampled = {"x"};
+    expect_all_traffic(facts, find_flows(facts));
+    const auto observation = describe(facts, "nats://user@server");
+    std::set<std::string> unread(facts.unlisted.begin(), facts.unlisted.end());
+    unread.insert(facts.unsampled.begin(), facts.unsampled.end());
+    EXPECT_THAT(observation.account.unread, testing::UnorderedElementsAreArray(unread));
+    EXPECT_EQ(observation.account.caption.size(),
+              1 + facts.buckets.size() + facts.ephemeral.size() + facts.unlisted.size() + facts.unsampled.size());
+    if (seed % 3 != 0) continue;
+    const auto design = asyncapi::read_observation(observation).design.value_or(asyncapi::Design());
+    EXPECT_EQ(design.model.participants.size(), observation.services.size());
+    for (const auto& finding : design.notices) EXPECT_NE(finding.code, "QDR301") << finding.message;
+  }
+}
+
+TEST(RandomTraffic, HasTheServicesThatItsNamesSuggest) {
+  std::string text;
+  for (unsigned seed = 0; seed < 6; ++seed) {
+    RandomText random(seed, {});
+    const auto flows = find_flows(random_facts(random));
+    text += "seed " + std::to_string(seed) + ", correlated by " + flows.correlation + "\n";
+    for (const auto& [name, service] : flows.services) {
+      std::set<std::string> sent;
+      for (const auto& use : service.sends) sent.insert(use.name + (service.guesses.contains(use) ? "?" : ""));
+      text += row(name, "consumes as", service.consumers, "sends", sent);
+    }
+  }
+  expect_golden("observed-services.txt", text);
+}
+
+/// The key of each run spells its types, as a for 0 and b for 1.
+std::vector<SagaRun> random_runs(const std::string& flow, unsigned seed) {
+  RandomText random(seed, {});
+  std::vector<SagaRun> runs(4 + seed);
+  TimePoint now{};
+  for (auto& run : runs) {
+    run.key = random(flow);
+    auto at = now += milliseconds(2);
+    for (const char letter : run.key) {
+      const auto id = run.messages.size() + 1;
+      at += milliseconds(1 + random.below(9));
+      run.messages.push_back({static_cast<std::size_t>(letter - 'a'), at, id, seed % 4 == 0 ? random.below(id) : 0});
+    }
+  }
+  return runs;
+}
+
+char letter_of(std::size_t type) { return static_cast<char>('a' + type); }
+
+/// Each run is counted once, and has one ending unless it is open.
+void expect_counts(const MinedSaga& saga, std::size_t runs) {
+  EXPECT_EQ(saga.runs + saga.incomplete, runs);
+  std::size_t ended = 0;
+  for (const auto& [type, ending] : saga.endings) {
+    ended += ending.count;
+    EXPECT_THAT(ending.example, testing::Contains(letter_of(type)));
+  }
+  EXPECT_EQ(ended + saga.open, saga.runs);
+  EXPECT_LE(saga.usual.count, ended);
+  std::size_t started = 0;
+  for (const auto& [type, start] : saga.starts) started += start.count;
+  EXPECT_GE(started, saga.runs);
+  EXPECT_EQ(saga.order.size(), saga.counts.size());
+}
+
+/// A link's example has the cause before the effect, and only a loop leads back in the order.
+void expect_links(const MinedSaga& saga, bool has_causation_ids) {
+  for (const auto& [pair, link] : saga.links) {
+    const auto& [cause, effect] = pair;
+    SCOPED_TRACE(std::string({letter_of(cause), letter_of(effect)}));
+    EXPECT_LT(link.example.find(letter_of(cause)), link.example.rfind(letter_of(effect)));
+    EXPECT_EQ(link.loops, std::ranges::find(saga.order, effect) <= std::ranges::find(saga.order, cause));
+    EXPECT_GE(link.median, std::chrono::microseconds(990));
+    EXPECT_LE(link.median, milliseconds(64));
+    EXPECT_TRUE(has_causation_ids || !link.recorded);
+    EXPECT_TRUE(!link.usual || link.count >= saga.usual.count);
+  }
+}
+
+TEST(RandomTraffic, GivesASagaThatAccountsForEveryRun) {
   const std::vector<std::string> flows{"a<bc|cb>d",          "a<|bc|bcbc>bd<|e>", "<a|a|a|>b<c|d|ce>",
                                        "ab<cd|dc|cd|cd|c>e", "a<b|bcb|bcbcb>d",   "<ab|eb|b>c",
                                        "a<bcd|bdc|bcbdcd>e"};
-  digests::Digests golden("mined-sagas.txt");
+  std::string summaries;
   for (unsigned seed = 0; seed < 42; ++seed) {
-    RandomText random(seed, {});
-    std::vector<SagaRun> runs(4 + seed);
-    TimePoint now{};
-    for (auto& run : runs) {
-      run.key = random(flows[seed % flows.size()]);
-      auto at = now += milliseconds(2);
-      for (const char letter : run.key) {
-        const auto id = run.messages.size() + 1;
-        at += milliseconds(1 + random.below(9));
-        run.messages.push_back({static_cast<std::size_t>(letter - 'a'), at, id, seed % 4 == 0 ? random.below(id) : 0});
-      }
-    }
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    const auto& flow = flows[seed % flows.size()];
+    const auto runs = random_runs(flow, seed);
     RunSource source{5,
                      [&](const auto& take) { std::ranges::for_each(runs, take); },
                      {},
                      TimePoint(milliseconds(seed % 11)),
-                     now + milliseconds(25)};
+                     TimePoint(milliseconds((2 * runs.size()) + 25))};
     if (seed % 5 == 0) source.evidence = {{{0, 3}, Evidence::sent}, {{1, 2}, Evidence::consumed}};
     const auto saga = mine_saga(source);
-    auto text = row(saga.order, saga.counts, saga.usual.count, saga.usual.example, saga.usual_ending);
-    for (const auto* counts : {&saga.starts, &saga.endings})
-      for (const auto& [type, one] : *counts) text += row(type, one.count, one.example);
-    std::ostringstream summary;
-    summary << " " << saga.runs << " runs, " << saga.open << " open, " << saga.incomplete << " incomplete,";
-    for (const auto& [pair, link] : saga.links) {
-      text += row(pair, link.count, link.example, std::chrono::round<milliseconds>(link.median).count(), link.usual,
-                  link.loops, link.recorded);
-      summary << " " << static_cast<char>('a' + pair.first) << static_cast<char>('a' + pair.second);
-    }
-    golden.add(flows[seed % flows.size()], text, summary.str());
+    expect_counts(saga, runs.size());
+    expect_links(saga, seed % 4 == 0);
+    std::string links;
+    for (const auto& [pair, link] : saga.links) links += {' ', letter_of(pair.first), letter_of(pair.second)};
+    summaries += flow + ":" + row(saga.runs, "runs,", saga.open, "open,", saga.incomplete, "incomplete," + links);
   }
-  golden.expect_unchanged();
+  expect_golden("mined-sagas.txt", summaries);
 }
 
 }  // namespace

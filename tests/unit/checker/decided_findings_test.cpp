@@ -3,7 +3,7 @@
 #include "checker/report.hpp"
 #include "checker/sarif.hpp"
 #include "support/input_files.hpp"
-#include "unit/checker/digests.hpp"
+#include "unit/checker/golden.hpp"
 
 #include <nlohmann/json.hpp>
 

@@ -4,53 +4,87 @@
 #include "checker/proto_files.hpp"
 #include "support/input_files.hpp"
 #include "unit/asyncapi/random_text.hpp"
-#include "unit/checker/digests.hpp"
+
+#include <set>
 
 namespace quadrille::checker::source_trees {
 namespace {
 
 using SourceTrees = InputFiles;
+using Names = std::map<std::filesystem::path, std::string>;
 
-TEST_F(SourceTrees, KeepTheirRootsNamesAndFaults) {
+/// Each file has a name that leads back to it from a root. Of several such names, it has one that is imported.
+void expect_import_names(const SourceLayout& layout, const Names& imports) {
+  std::set<std::string> imported;
+  for (const auto& [file, name] : imports)
+    if (layout.inputs.contains(file)) imported.insert(name);
+  for (const auto& [file, name] : layout.inputs) {
+    std::set<std::string> possible;
+    for (const auto& root : layout.roots)
+      if (is_within(file, root)) possible.insert(file.lexically_relative(root));
+    EXPECT_THAT(possible, testing::Contains(name)) << file;
+    const bool may_be_imported = std::ranges::find_first_of(possible, imported) != possible.end();
+    EXPECT_EQ(imported.contains(name), may_be_imported) << file << " is named " << name;
+  }
+}
+
+/// Only a buf file can exclude a file below the path.
+void expect_inputs(const SourceLayout& layout, const std::filesystem::path& path, bool has_buf_file) {
+  std::size_t read = 0;
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(path)) {
+    if (entry.path().extension() != ".proto") continue;
+    read += layout.inputs.count(entry.path());
+    EXPECT_TRUE(has_buf_file || layout.inputs.contains(entry.path())) << entry.path();
+  }
+  EXPECT_EQ(layout.inputs.size(), read);
+}
+
+TEST_F(SourceTrees, AreReadCompletelyUnderTheNamesThatTheyImport) {
   const std::map<std::string, std::string> rules{
       {"folder", "<one|one|two|one/api|two/api>"},
       {"name", "<|tea/|tea/|api/tea/><cup|pot>.proto"},
       {"buf",
        "<version: v2|directories: [one, two]|modules: [{path: one, excludes: [one/api]}, {path: two/api}]|build: "
        "{roots: [api]}|build: {excludes: [<api|two>]}|modules: <one|[one]|[{path: [one]}]>|[one]>"}};
-  digests::Digests golden("source-trees.txt");
+  int layouts = 0;
   for (unsigned seed = 0; seed < 100; ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
     RandomText random(seed, rules);
     const auto tree = std::to_string(seed) + "/";
     write(tree + ".git", "");
     const auto add = [&](const std::string& place, const std::string& content) {
       const auto file = tree + random(place);
-      write(file, random(content));
+      return write(file, random(content));
     };
+    Names imports;
     for (int i = 0; i < 3; ++i) {
       const auto name = random("%name;");
       add("%folder;/" + name, "syntax = 'proto3';<|| // a copy| option java_package = 'a';>");
-      add("%folder;/user" + std::to_string(i) + ".proto", "syntax = 'proto3';\n import '<|||||||||./>" + name + "';");
+      const auto imported = random("<|||||||||./>") + name;
+      imports[add("%folder;/user" + std::to_string(i) + ".proto", "syntax = 'proto3';\n import '" + imported + "';")] =
+          imported;
     }
-    if (seed % 3 == 0) add("<buf.work|buf|one/buf>.yaml", "%buf;");
+    const bool has_buf_file = seed % 3 == 0;
+    if (has_buf_file) add("<buf.work|buf|one/buf>.yaml", "%buf;");
     std::vector<std::filesystem::path> roots;
     for (int i = 0; seed % 4 == 1 && i < 3; ++i) roots.emplace_back(at(tree + random("<%folder;|%folder;|>")));
-    const std::vector<std::filesystem::path> paths{at(tree + random("<||one|one/api>"))};
-    std::string text;
+    const std::filesystem::path path = at(tree + random("<||one|one/api>"));
+    if (!exists(path)) continue;
     try {
-      const auto layout = find_layout(paths, roots);
-      text = digests::row(layout.roots, layout.inputs);
-      const Contracts contracts(paths, roots);
+      const auto layout = find_layout({path}, roots);
+      ++layouts;
+      expect_inputs(layout, path, has_buf_file);
+      expect_import_names(layout, roots.empty() ? imports : Names());
+      const Contracts contracts({path}, roots);
       for (const auto& fault : contracts.reading().faults)
-        text += digests::row(fault.location.file, fault.location.line, fault.what, fault.repair);
+        EXPECT_FALSE(fault.location.file.empty() || fault.repair.empty()) << fault.what;
     } catch (const std::runtime_error& error) {
-      text += error.what();
+      const auto cause =
+          testing::AnyOf(HasSubstr("below none of the import roots"), HasSubstr("buf"), HasSubstr("no .proto file"));
+      EXPECT_THAT(error.what(), cause);
     }
-    // A file below the working directory has a relative name.
-    const auto relative = display_name(at(std::to_string(seed))) + "/";
-    golden.add(std::to_string(seed), replaced(text, {{at(tree), ""}, {at(std::to_string(seed)), ""}, {relative, ""}}));
   }
-  golden.expect_unchanged();
+  EXPECT_GT(layouts, 60);
 }
 
 TEST_F(SourceTrees, HaveEachFaultOnceAndAtMost200) {

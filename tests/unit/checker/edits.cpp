@@ -1,24 +1,15 @@
-// What the rules, the comparison of versions and the pictures say about many designs that differ in one thing each.
-#include "checker/check.hpp"
-#include "checker/evolution/evolution.hpp"
-#include "checker/metrics.hpp"
-#include "checker/rules.hpp"
-#include "checker/unsound.hpp"
-#include "graph/scenario.hpp"
-#include "graph/views.hpp"
-#include "unit/checker/corpus.hpp"
-#include "unit/checker/digests.hpp"
+#include "unit/checker/edits.hpp"
 
-#include <deque>
+#include "checker/check.hpp"
+
 #include <functional>
 #include <random>
+#include <utility>
 
 namespace quadrille::single_edits {
 namespace {
 
 using contract::Start;
-using digests::row;
-using digests::rows;
 
 /// What an edit may change. `sibling` belongs to the step's participant.
 struct Site {
@@ -366,7 +357,16 @@ std::vector<Edit> further_edits() {
        }}};
 }
 
-/// Applies the edit at a random site that it fits, and names that site. Empty if it has found none.
+const std::vector<Edit>& edit_list() {
+  static const auto list = [] {
+    auto edits = all_edits();
+    for (const auto& edit : further_edits()) edits.push_back(edit);
+    return edits;
+  }();
+  return list;
+}
+
+/// Applies the edit at a random site that it fits, and returns that site's participant. Empty if it has found none.
 std::string apply_somewhere(const Edit& edit, contract::Model& model, std::mt19937& random) {
   const auto any = [&](auto& list) -> auto& {
     return *std::next(list.begin(), static_cast<long>(random() % list.size()));
@@ -376,222 +376,45 @@ std::string apply_somewhere(const Edit& edit, contract::Model& model, std::mt199
     if (owner.steps.empty()) continue;
     const Site site{model, owner, any(owner.steps), any(owner.steps), any(model.events).second};
     auto before = site.step;
-    const auto sibling = site.sibling.name;  // a new step moves the others
-    if (edit.apply(site)) return row(edit.name, "at", before.full_name(), sibling, site.event.short_name);
+    if (edit.apply(site)) return owner.name;
     site.step = std::move(before);
   }
   return "";
 }
 
-std::string judged(const contract::Model& model, const google::protobuf::DescriptorPool& pool, bool tell,
-                   std::set<std::string>& codes) {
-  const checker::Graph graph(model);
-  const auto views = checker::sagas(graph);
-  auto findings = checker::check(graph, views);
-  std::vector<checker::SagaFlow> flows;
-  std::string text;
-  for (const auto& view : views) {
-    if (view.nodes.size() > checker::SagaFlow::largest) continue;
-    const auto size = checker::measure(flows.emplace_back(graph, view));
-    text += row(size.saga, size.steps, size.events, size.participants, size.widest_fan_out, size.longest_way,
-                size.counted_hops);
-    for (const auto one : flows.back().steps()) {
-      for (const auto other : flows.back().steps()) text += flows.back().beside(one, other) ? '|' : '.';
-      text += '\n';
-    }
-    if (!tell) continue;
-    text += graph::as_dot(graph::Views(graph, {.findings = findings}).saga(view, graph::Steps::written));
-    text += graph::as_outline(graph, view, graph::Steps::written);
-    for (const auto& scenario : graph::scenarios(graph, view)) text += graph::as_plantuml(graph, scenario);
-  }
-  const checker::Context context{graph, flows, findings};
-  for (const auto rule :
-       {checker::check_references, checker::check_saga_data, checker::check_keys, checker::check_reminders})
-    rule(context, pool);
-  for (const auto& finding : findings) codes.insert(finding.code.substr(3));
-  return text + rows(findings) + (tell ? "refused:\n" + rows(checker::unsound_designs(model)) : "");
-}
-
-std::string compared(const contract::Model& before, const contract::Model& after,
-                     const google::protobuf::DescriptorPool& pool) {
-  return rows(evolution::deployment_conflicts({before, pool}, {after, pool})) +
-         rows(evolution::flow_changes(before, after)) + rows(evolution::order_findings(before, after)) +
-         row("deploy", evolution::deploy_order(before, after));
-}
-
-/// Each design gets every `stride`th edit. The summary has the codes of the design, then those that its edits add.
-void expect_digests(const std::string& file, const std::vector<corpus::Design>& designs, std::size_t stride) {
-  digests::Digests golden(file);
-  const auto edits = all_edits();
-  for (const auto& design : designs) {
-    if (design.model.events.size() > 60) continue;
-    // The name is the seed, so that a new design changes no other line.
-    std::seed_seq seed(design.name.begin(), design.name.end());
-    std::mt19937 random(seed);
-    const auto& pool = design.contracts.pool();
-    std::set<std::string> own;
-    std::set<std::string> added;
-    auto text = judged(design.model, pool, true, own);
-    EXPECT_EQ(compared(design.model, design.model, pool), " deploy []\n") << design.name;
-    for (std::size_t i = random() % stride, done = 0; i < edits.size(); i += stride) {
-      auto model = design.model;
-      const auto site = apply_somewhere(edits[i], model, random);
-      if (site.empty()) continue;
-      ++done;
-      text += "--" + site;
-      SCOPED_TRACE(design.name + site);
-      text += judged(model, pool, done % 6 == 0, added);
-      text += done % 2 == 0 ? compared(design.model, model, pool) : compared(model, design.model, pool);
-    }
-    std::string summary;
-    for (const auto& code : own) summary += " " + code;
-    for (const auto& code : added) summary += own.contains(code) ? "" : " +" + code;
-    golden.add(design.name, text, summary);
-  }
-  golden.expect_unchanged();
-}
-
-/// A design after some edits. Each number of `path`, such as 12.408, is the seed of one edit and its site.
-struct Variant {
-  const corpus::Design* design = nullptr;
-  contract::Model model;
-  std::string path = {};
-  std::vector<std::string> edits = {};
-
-  /// False if the edit fits no site, or has been made already.
-  bool apply(unsigned seed) {
-    static const auto all = [] {
-      auto list = all_edits();
-      for (const auto& edit : further_edits()) list.push_back(edit);
-      return list;
-    }();
-    std::mt19937 random(seed);
-    const auto& edit = all[seed % all.size()];
-    if (std::ranges::count(edits, edit.name) > 0) return false;
-    edits.push_back(edit.name);
-    path += (path.empty() ? "" : ".") + std::to_string(seed);
-    return !apply_somewhere(edit, model, random).empty();
-  }
-
-  [[nodiscard]] std::vector<checker::Finding> findings() const {
-    const checker::Graph graph(model);
-    return checker::check(graph, checker::sagas(graph));
-  }
-};
-
-/// Finds, for each wording of a finding, the edits that cause or remove it and do little else. Those are the cases
-/// at the limits of a rule, which random edits seldom meet.
-class DecisiveEdits {
- public:
-  explicit DecisiveEdits(const std::map<std::string, const corpus::Design*>& designs) {
-    std::multimap<std::size_t, const corpus::Design*> by_size;
-    for (const auto& [name, design] : designs) {
-      by_size.emplace(design->model.events.size(), design);
-      for (const auto& saga : checker::sagas(checker::Graph(design->model))) names_.insert(saga.name);
-      for (const auto& participant : design->model.participants) names_.insert(participant.name);
-      for (const auto& [full_name, event] : design->model.events)
-        for (const auto& field : event.fields) names_.insert({field.name, event.aggregate});
-    }
-    for (const auto& [size, design] : by_size) waiting_.push_back({design, design->model});
-  }
-
-  /// A line for each design, with the paths of its variants.
-  std::string search(unsigned tries) {
-    for (std::mt19937 random(tries); !waiting_.empty(); waiting_.pop_front()) {
-      const auto before = wordings(waiting_.front());
-      if (waiting_.front().edits.empty())
-        for (const std::size_t length : {4U, 8U, 12U}) choose_long_path(waiting_.front(), length, random);
-      for (unsigned i = 0; i < tries; ++i)
-        if (auto variant = waiting_.front(); variant.apply(random() % 10'000)) consider(variant, before);
-    }
-    std::string text;
-    for (const auto& [name, paths] : chosen_) text.append(name).append(paths).append("\n");
-    return text;
-  }
-
- private:
-  [[nodiscard]] std::set<std::string> wordings(const Variant& variant) const {
-    std::set<std::string> all;
-    for (const auto& finding : variant.findings()) {
-      auto wording = row(name_of(finding.severity), finding.code);
-      std::istringstream words(finding.message + " " + finding.hint);
-      std::set<std::string> seen;
-      for (std::string word; words >> word;)
-        if (word.find_first_not_of("abcdefghijklmnopqrstuvwxyz") == std::string::npos && !names_.contains(word))
-          seen.insert(word);
-      all.insert(wording += row(seen));
-    }
-    return all;
-  }
-
-  /// Edits that add no error, which would silence many rules.
-  void choose_long_path(Variant variant, std::size_t length, std::mt19937& random) {
-    const auto errors = [](const Variant& one) {
-      return std::ranges::count(one.findings(), checker::Severity::error, &checker::Finding::severity);
-    };
-    for (int i = 0; i < 200 && variant.edits.size() < length; ++i)
-      if (auto next = variant; next.apply(random() % 10'000) && errors(next) <= errors(variant)) variant = next;
-    if (!variant.edits.empty()) chosen_[variant.design->name] += " " + variant.path;
-  }
-
-  void consider(const Variant& variant, const std::set<std::string>& before) {
-    const auto after = wordings(variant);
-    std::vector<std::string> changed;
-    std::ranges::set_symmetric_difference(before, after, std::back_inserter(changed));
-    bool is_new = false;
-    bool leads_on = false;
-    for (const auto& wording : changed) {
-      const bool appears = after.contains(wording);
-      leads_on |=
-          appears && changed.size() <= 3 && ++counts_[wording + variant.design->name] == 1 && ++counts_[wording] <= 2;
-      is_new |= changed.size() == 1 && ++counts_[row(wording, appears, variant.edits.back())] == 1;
-    }
-    if (is_new || leads_on) chosen_[variant.design->name] += " " + variant.path;
-    if (leads_on && variant.edits.size() < 4) waiting_.push_back(variant);
-  }
-
-  std::set<std::string> names_;
-  std::deque<Variant> waiting_;
-  std::map<std::string, int> counts_;
-  std::map<std::string, std::string> chosen_;
-};
-
-// After a change of the edits or the corpus, QUADRILLE_SEARCH_EDITS=400 chooses the variants again.
-TEST(SingleEdits, ThatDecideAFindingKeepDecidingIt) {
-  std::map<std::string, const corpus::Design*> designs;
-  for (const auto* list : {&corpus::programs(), &corpus::faulty_examples()})
-    for (const auto& design : *list)
-      if (design.model.events.size() <= 60) designs[design.name] = &design;
-  const auto file = root() / "tests/unit/checker" / "decisive-edits.txt";
-  if (const char* tries = std::getenv("QUADRILLE_SEARCH_EDITS"))
-    std::ofstream(file) << DecisiveEdits(designs).search(static_cast<unsigned>(std::stoul(tries)));
-  digests::Digests golden("decided-by-edits.txt");
-  std::ifstream lines(file);
-  for (std::string name, line; lines >> name && std::getline(lines, line);) {
-    const auto& design = *designs.at(name);
-    std::string text;
-    std::istringstream paths(line);
-    for (std::string path; paths >> path;) {
-      Variant variant{&design, design.model};
-      std::istringstream seeds(path);
-      for (unsigned seed = 0; seeds >> seed; seeds.ignore()) variant.apply(seed);
-      text += "--" + row(path, variant.edits) + rows(variant.findings());
-      if (!variant.edits.back().starts_with("conducted")) continue;
-      text += compared(design.model, variant.model, design.contracts.pool());
-      const checker::Graph graph(variant.model);
-      for (const auto& saga : checker::sagas(graph))
-        text += graph::as_dot(graph::Views(graph, {}).saga(saga, graph::Steps::written));
-    }
-    golden.add(name, text);
-  }
-  golden.expect_unchanged();
-}
-
-TEST(SingleEdits, OfProgramsKeepTheirFindings) { expect_digests("edited-programs.txt", corpus::programs(), 2); }
-
-TEST(SingleEdits, OfFaultyExamplesKeepTheirFindings) {
-  expect_digests("edited-examples.txt", corpus::faulty_examples(), 3);
-}
-
 }  // namespace
+
+bool Variant::apply(unsigned seed) {
+  std::mt19937 random(seed);
+  const auto& edit = edit_list()[seed % edit_list().size()];
+  if (std::ranges::count(edits, edit.name) > 0) return false;
+  edits.push_back(edit.name);
+  path += (path.empty() ? "" : ".") + std::to_string(seed);
+  participant = apply_somewhere(edit, model, random);
+  return !participant.empty();
+}
+
+unsigned seed_of(const std::string& edit, unsigned site) {
+  const auto& list = edit_list();
+  const auto found = std::ranges::find(list, edit, &Edit::name);
+  if (found == list.end()) throw std::invalid_argument("there is no edit " + edit);
+  return static_cast<unsigned>(found - list.begin()) + (site * static_cast<unsigned>(list.size()));
+}
+
+std::vector<checker::Finding> findings_of(const contract::Model& model) {
+  const checker::Graph graph(model);
+  return checker::check(graph, checker::sagas(graph));
+}
+
+const std::map<std::string, const corpus::Design*>& small_designs() {
+  static const auto designs = [] {
+    std::map<std::string, const corpus::Design*> small;
+    for (const auto* list : {&corpus::programs(), &corpus::faulty_examples()})
+      for (const auto& design : *list)
+        if (design.model.events.size() <= 60) small[design.name] = &design;
+    return small;
+  }();
+  return designs;
+}
+
 }  // namespace quadrille::single_edits
