@@ -90,20 +90,20 @@ std::string damaged(std::string text, RandomText& random) {
 }
 
 std::string fields_of(const Design& design) {
-  auto text =
-      row(design.comments, design.domains, design.protocols, design.assumed, design.guessed, design.guessed_steps);
+  auto text = row("comments", design.comments) + row("domains", design.domains) + row("protocols", design.protocols) +
+              row("assumed", design.assumed, "guessed", design.guessed, design.guessed_steps);
   for (const auto& service : design.model.participants) {
-    text += row(service.name, service.service, service.owner, service.description, service.external);
-    for (const auto& step : service.steps) {
-      text +=
-          row(" step", step.full_name(), step.rpc, step.input, step.start, step.triggers, step.trigger_fields.size());
-      for (const auto& group : step.outcomes) text += row("  sends", group.events);
-    }
+    text += row("service", service.name, "owner", service.owner, "description", service.description);
+    for (const auto& step : service.steps)
+      text += row(" step", step.name, "receives", step.triggers, "sends", step.emits());
   }
   for (const auto& [name, event] : design.model.events) {
     const auto& origin = design.origins.at(name);
-    text += row(name, event.short_name, event.context, event.subject, event.command_to, origin.description,
-                origin.likely_cause, origin.sender_is_needed);
+    text += row("event", name, "shown as", event.short_name, "of", event.context, "at", event.subject) +
+            row(" is", origin.description);
+    if (!event.command_to.empty()) text += row(" commands", event.command_to);
+    if (!origin.likely_cause.empty())
+      text += row(origin.sender_is_needed ? " needs a sender:" : " has no sender:", origin.likely_cause);
     for (const auto& field : event.fields) text += row(" field", field.name, field.type);
   }
   // Findings are ordered by their places, which a $ref changes.
@@ -173,7 +173,7 @@ class RandomDocuments : public InputFiles {
     const auto input = read_input({at(folder)}, {});
     const auto design = input.design.value_or(Design());
     expect_consistent(design);
-    const auto account = row(input.account.caption, input.account.notes, input.account.unread, input.damage);
+    const auto account = row(input.account.caption, input.account.notes, input.account.unread, input.damage.empty());
     return replaced(account + fields_of(design), {{at(folder), ""}});
   }
 };
@@ -257,7 +257,8 @@ TEST_F(RandomDocuments, WithAWrongValueInAnOperationKeepTheirOtherOperation) {
     RandomText random(seed, amqp_grammar());
     const auto rest = random(
         "{asyncapi: 3.0.0, info: {title: a}, components: {messages: {OrderPlaced: {}}}, "
-        "channels: {c: %channel3;, d: %channel3;}, operations: {q: %operation3;, ");
+        "channels: {c: %channel3;, d: %channel3;}, operations: {q: %operation3;, "
+        "sound: {action: send, channel: {$ref: '#/channels/c'}}, ");
     const auto other_operation = [&](const std::string& operation) {
       write("one/a.yaml", with_parts(rest + operation + "}", false));
       return own_part(design_in("one"), "a", "q");

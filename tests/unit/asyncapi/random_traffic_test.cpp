@@ -136,13 +136,21 @@ Facts random_facts(RandomText& random) {
   return facts;
 }
 
+bool matches(const std::string& filter, const std::string& subject) {
+  const auto wanted = split_at('.', filter);
+  const auto tokens = split_at('.', subject);
+  const auto fits = [](const std::string& one, const std::string& token) { return one == "*" || one == token; };
+  const auto [rest, left] = std::ranges::mismatch(wanted, tokens, fits);
+  return rest == wanted.end() ? left == tokens.end() : *rest == ">" && left != tokens.end();
+}
+
 /// Each consumer belongs to one service, and each sampled message has a sender.
 void expect_all_traffic(const Facts& facts, const Flows& flows) {
   std::set<std::string> consumers;
   std::set<std::string> sent;
   for (const auto& [name, service] : flows.services) {
     consumers.insert(service.consumers.begin(), service.consumers.end());
-    for (const auto& use : service.sends) sent.insert(use.name);
+    for (const auto& use : service.sends) sent.insert(use.address);
   }
   std::set<std::string> durables;
   for (const auto& stream : facts.streams) {
@@ -151,8 +159,10 @@ void expect_all_traffic(const Facts& facts, const Flows& flows) {
       if (consumer.service.empty()) continue;
       EXPECT_THAT(flows.services.at(consumer.service).consumers, testing::Contains(consumer.name));
     }
-    for (const auto& sample : stream.samples)
-      EXPECT_THAT(sent, testing::Contains(flows.name_of(sample, sample.subject.substr(sample.subject.rfind('.') + 1))));
+    for (const auto& sample : stream.samples) {
+      const auto has_it = [&](const std::string& address) { return matches(address, sample.subject); };
+      EXPECT_TRUE(std::ranges::any_of(sent, has_it)) << sample.subject;
+    }
   }
   EXPECT_EQ(consumers, durables);
 }
@@ -227,13 +237,14 @@ void expect_counts(const MinedSaga& saga, std::size_t runs) {
   EXPECT_EQ(saga.order.size(), saga.counts.size());
 }
 
-/// A link's example has the cause before the effect, and only a loop leads back in the order.
+/// A link's example has the cause before the effect, and only a loop or a second start leads back in the order.
 void expect_links(const MinedSaga& saga, bool has_causation_ids) {
   for (const auto& [pair, link] : saga.links) {
     const auto& [cause, effect] = pair;
     SCOPED_TRACE(std::string({letter_of(cause), letter_of(effect)}));
     EXPECT_LT(link.example.find(letter_of(cause)), link.example.rfind(letter_of(effect)));
-    EXPECT_EQ(link.loops, std::ranges::find(saga.order, effect) <= std::ranges::find(saga.order, cause));
+    const bool leads_back = std::ranges::find(saga.order, effect) <= std::ranges::find(saga.order, cause);
+    EXPECT_TRUE(link.loops == leads_back || (leads_back && saga.starts.size() > 1));
     EXPECT_GE(link.median, std::chrono::microseconds(990));
     EXPECT_LE(link.median, milliseconds(64));
     EXPECT_TRUE(has_causation_ids || !link.recorded);

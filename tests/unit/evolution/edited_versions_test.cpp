@@ -52,14 +52,18 @@ TEST(EditedVersions, DeployTheParticipantWhoseStepHasChangedAndNoOther) {
 
 TEST(EditedVersions, DeployInTheOrderThatTheirFindingsAskFor) {
   int constraints = 0;
-  for_each_version("replaced", [&](const Variant& variant) {
+  const auto expect_order = [&](const Variant& variant) {
     const auto order = evolution::deploy_order(variant.design->model, variant.model);
-    for (const auto& finding : evolution::order_findings(variant.design->model, variant.model)) {
+    std::set<std::pair<std::string, std::string>> asked;
+    for (const auto& finding : evolution::order_findings(variant.design->model, variant.model))
+      asked.emplace(finding.about.at(1), finding.about.at(2));
+    for (const auto& [earlier, later] : asked) {
+      if (asked.contains({later, earlier})) continue;  // no order satisfies both
       ++constraints;
-      EXPECT_LT(std::ranges::find(order, finding.about.at(1)), std::ranges::find(order, finding.about.at(2)))
-          << finding.hint;
+      EXPECT_TRUE(std::ranges::find(order, earlier) < std::ranges::find(order, later)) << earlier << ", " << later;
     }
-  });
+  };
+  for (const auto* edit : {"replaced", "renamed"}) for_each_version(edit, expect_order);
   EXPECT_GT(constraints, 0);
 }
 

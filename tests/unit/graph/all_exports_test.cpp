@@ -107,9 +107,10 @@ TEST(AllExports, OfASmallDesignAreAsRecorded) {
   expect_golden("retry-asyncapi.json", exports::asyncapi(design.model, participant, design.contracts.pool()));
 }
 
-TEST(AllExports, InACanvasUndoTheBranchesBesideAFailure) {
-  const checker::Graph graph(program("holiday").model);
-  expect_golden("holiday-canvas.txt", exports::canvas(graph, checker::sagas(graph).at(0)));
+TEST(AllExports, InACanvasMissTheCompensationOfABranchBesideAFailure) {
+  const auto design = std::ranges::find(corpus::faulty_examples(), "QDR122_parallel", &corpus::Design::name);
+  const checker::Graph graph(design->model);
+  expect_golden("parallel-canvas.txt", exports::canvas(graph, checker::sagas(graph).at(0)));
 }
 
 TEST(AllExports, ReportOfALargeSystemHasItsGroupsAndListsTheEdgesOfAHugeSaga) {
