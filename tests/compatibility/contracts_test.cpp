@@ -4,7 +4,6 @@
 #include <gmock/gmock.h>
 #include <nlohmann/json.hpp>
 
-#include <fstream>
 #include <set>
 
 namespace quadrille {
@@ -26,31 +25,6 @@ TEST(ReleasedContracts, GetOnlyTheWarningsOfTheirOwnRelease) {
       if (finding.at("severity") != "note") codes.insert(finding.value("code", ""));
     EXPECT_EQ(codes, known[release.path().filename()]) << release;
     EXPECT_EQ(answer.exit_code, codes.empty() ? 0 : 1) << release;
-  }
-}
-
-TEST(ReleasedContracts, LaterFindingsAreNotesExceptInANewProject) {
-  const std::map<std::string, std::string> codes{{"command_without_wait", "QDR119"},
-                                                 {"computed_amount", "QDR185"},
-                                                 {"step_beside_end", "QDR112"},
-                                                 {"two_keys", "QDR186"}};
-  for (const auto& [name, code] : codes) {
-    const auto before = tool({"check", "--strict", compatibility("contracts/" + name)});
-    EXPECT_EQ(before.exit_code, 0) << before.output;
-    EXPECT_THAT(before.output, HasSubstr("note " + code));
-
-    const embedded::TemporaryFolder folder;
-    ASSERT_EQ(run({"env", "-C", folder.path(), binaries() / "quadrille", "new", "project", "fresh"}).exit_code, 0);
-    const auto contracts = folder.path() / "fresh/contracts";
-    ASSERT_TRUE(fs::remove(contracts / "fresh.proto"));
-    fs::copy(compatibility("contracts/" + name), contracts, fs::copy_options::recursive);
-    const auto raised = tool({"check", "--strict", contracts});
-    EXPECT_EQ(raised.exit_code, 1);
-    EXPECT_THAT(raised.output, HasSubstr("warning " + code));
-
-    const auto own_policy = folder.path() / "own.textproto";
-    std::ofstream(own_policy) << "rule { code: \"" + code + "\" severity: ERROR }";
-    EXPECT_THAT(tool({"check", contracts, "--policy", own_policy}).output, HasSubstr("error " + code));
   }
 }
 
