@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 
 namespace quadrille::checker {
 namespace {
@@ -128,16 +129,16 @@ void command_beside_the_pivot(const Context& context, const SagaFlow& saga, Grap
   }
 }
 
-/// The step that says the last word of a path to an END.
-Graph::Node ender(const Graph& graph, const std::vector<Graph::Node>& way) {
+/// The step that emits the END of a path, which begins behind `split`.
+Graph::Node ender(const Graph& graph, Graph::Node split, const std::vector<Graph::Node>& way) {
   for (auto node = way.rbegin(); node != way.rend(); ++node)
     if (graph.is_step(*node)) return *node;
-  return graph.before(way.front()).front();
+  return split;
 }
 
-/// Pairs of nodes that begin two branches of one split.
-std::vector<std::pair<Graph::Node, Graph::Node>> branches_of(const SagaFlow& saga) {
-  std::vector<std::pair<Graph::Node, Graph::Node>> pairs;
+/// Each split, with each pair of nodes that begin two of its branches.
+std::vector<std::tuple<Graph::Node, Graph::Node, Graph::Node>> branches_of(const SagaFlow& saga) {
+  std::vector<std::tuple<Graph::Node, Graph::Node, Graph::Node>> pairs;
   for (const auto node : saga.saga().nodes) {
     if (saga.saga().is_end(node)) continue;
     const auto branches = simultaneous(saga.graph(), node);
@@ -146,7 +147,7 @@ std::vector<std::pair<Graph::Node, Graph::Node>> branches_of(const SagaFlow& sag
         if (&one != &other)
           for (const auto a : one)
             for (const auto b : other)
-              if (!saga.outside(a) && !saga.outside(b)) pairs.emplace_back(a, b);
+              if (!saga.outside(a) && !saga.outside(b)) pairs.emplace_back(node, a, b);
   }
   return pairs;
 }
@@ -162,7 +163,7 @@ void two_ways_to_end(const Context& context, const SagaFlow& saga) {
         [&](Graph::Node node) { return saga.outside(node) || saga.reaches(beside, node); });
   };
   const auto pivots = saga.steps_of(v1::PIVOT);
-  for (const auto& [forward, back] : branches_of(saga)) {
+  for (const auto& [split, forward, back] : branches_of(saga)) {
     if (!pivots.empty() && std::ranges::none_of(pivots, [&](Graph::Node pivot) {
           return saga.reaches(pivot, forward) && saga.reaches(pivot, back);
         }))
@@ -174,9 +175,10 @@ void two_ways_to_end(const Context& context, const SagaFlow& saga) {
       return graph.is_step(node) ? graph.step(node).kind == v1::COMPENSATION : graph.event(node).failure;
     };
     if (!pivots.empty() && std::ranges::any_of(undone, is_an_undo)) continue;
-    const auto completes = ender(graph, done);
-    const auto cancels = ender(graph, undone);
-    if (saga.settle_each_other(completes, cancels)) continue;
+    const auto completes = ender(graph, split, done);
+    const auto cancels = ender(graph, split, undone);
+    const bool emits_both = done.size() == 1 && undone.size() == 1;
+    if (!emits_both && saga.settle_each_other(completes, cancels)) continue;
     if (std::ranges::find_first_of(done, undone, [&](auto one, auto other) { return saga.alternatives(one, other); }) !=
         done.end())
       continue;
