@@ -148,7 +148,7 @@ std::optional<std::string> decode_external(const EventType& type, const Message&
     tokens.back() = ">";
   }
   if (!std::ranges::equal(pattern, tokens, matches_token)) return std::nullopt;
-  const auto body = format.protobuf() ? nlohmann::json() : parse_external_json(message.payload);
+  const auto body = format.protobuf() ? nlohmann::json() : parse_strict_json(message.payload);
   const auto required = [&](const std::string& what, const std::string& place) {
     auto value = value_at(place, body, message.headers);
     if (value.empty())
@@ -169,7 +169,7 @@ std::optional<std::string> decode_external(const EventType& type, const Message&
 
 bool decode_external_keys(EventType type, Message message, google::protobuf::Message& event) try {
   if (!type.format.protobuf()) {
-    auto body = parse_external_json(message.payload);
+    auto body = parse_strict_json(message.payload);
     auto& data = member_at(body, type.format.data());
     for (int i = 0; i < event.GetDescriptor()->field_count() && data.is_object(); ++i) {
       const auto& field = *event.GetDescriptor()->field(i);

@@ -5,7 +5,6 @@
 #include "core/json_member.hpp"
 #include "core/lower_case.hpp"
 #include "core/strict_json.hpp"
-#include "core/text_file.hpp"
 #include "core/utf8.hpp"
 
 #include <google/protobuf/util/json_util.h>
@@ -86,11 +85,6 @@ const google::protobuf::EnumValueDescriptor* find_enum_value(const google::proto
   for (int i = 0; i < type.value_count(); ++i)
     if (std::to_string(type.value(i)->number()) == text) return type.value(i);
   return nullptr;
-}
-
-json parse_external_json(std::string_view text) {
-  if (text.starts_with(utf8_bom)) text.remove_prefix(utf8_bom.size());
-  return parse_strict_json(text);
 }
 
 const json* find_member(const json& document, const std::string& path) {

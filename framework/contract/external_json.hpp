@@ -13,9 +13,6 @@ namespace quadrille::contract {
 
 inline constexpr std::string_view header_place = "header:";
 
-/// Accepts a byte order mark.
-[[nodiscard]] nlohmann::json parse_external_json(std::string_view text);
-
 /// The member at a dotted path, in which a number selects an element of an array; null if there is none.
 [[nodiscard]] const nlohmann::json* find_member(const nlohmann::json& document, const std::string& path);
 

@@ -114,7 +114,7 @@ bool contains_nul(const json& value) {
 }  // namespace
 
 std::optional<std::string> read_json_message(std::string_view text, google::protobuf::Message& message) {
-  if (text.starts_with(utf8_bom)) text.remove_prefix(utf8_bom.size());
+  text = without_utf8_mark(text);
   if (text.empty()) return "expected a JSON object, found nothing";
   const auto normalized = normalize_json(text);
   json document;

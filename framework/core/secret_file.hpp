@@ -1,27 +1,24 @@
 #pragma once
 
+#include "core/text_file.hpp"
 #include "quadrille/error.hpp"
 
 #include <filesystem>
-#include <fstream>
+#include <stdexcept>
 #include <string>
 
 namespace quadrille {
 
-/// Returns the first line of a file without its line ending (LF or CR LF). Throws Error(stop), starting with `setting`,
-/// if the file is unreadable, or the line is empty or longer than 1 MiB.
+/// Returns the first line of a text file. Throws Error(stop), starting with `setting`, if the file is unreadable or
+/// larger than 1 MiB, or the line is empty.
 [[nodiscard]] inline std::string read_secret_file(const std::string& setting, const std::filesystem::path& file) {
-  std::ifstream input(file);
-  if (!input) throw Error(Disposition::stop, setting + ": cannot read " + file.string());
-  std::string secret;
-  constexpr std::size_t max_bytes = 1U << 20U;
-  for (char next = 0; input.get(next) && next != '\n';) {
-    if (secret.size() == max_bytes)
-      throw Error(Disposition::stop, setting + ": the first line of " + file.string() +
-                                         " is longer than the limit of 1 MiB; check that it is the right file");
-    secret += next;
+  std::string text;
+  try {
+    text = read_text_file(file, 1);
+  } catch (const std::runtime_error& error) {
+    throw Error(Disposition::stop, setting + ": " + error.what());
   }
-  if (secret.ends_with('\r')) secret.pop_back();
+  auto secret = text.substr(0, text.find('\n'));
   if (secret.empty())
     throw Error(Disposition::stop, setting + ": the first line is empty in " + file.string(), ReasonClass::technical);
   return secret;

@@ -1,6 +1,5 @@
 #include "core/strict_json.hpp"
 
-#include "core/text_file.hpp"
 #include "core/utf8.hpp"
 
 #include <nlohmann/json.hpp>
@@ -61,9 +60,6 @@ class StrictJsonBuilder {
     constexpr int number_overflow = 406;
     if (error.id == number_overflow) return "the number is too large";
     if (rest.empty()) return "the text ends before the value is complete";
-    if (rest.starts_with("\u00a0")) return "no-break space; replace it with a plain space";
-    for (const auto* quote : {"'", "\u201c", "\u201d", "\u201e", "\u2018", "\u2019"})
-      if (rest.starts_with(quote)) return "single or typographic quote; use plain double quotes";
     if (rest.front() == '/' || rest.front() == '#') return "JSON has no comments; remove the comment";
     const bool after_comma = before.substr(0, before.find_last_not_of(" \t\r\n") + 1).ends_with(',');
     if (rest == "," || (after_comma && (rest.front() == '}' || rest.front() == ']')))
@@ -72,7 +68,7 @@ class StrictJsonBuilder {
     std::string description = error.what();
     description = description.substr(0, description.find("; last read"));
     if (const auto dash = description.find(" - "); dash != std::string::npos) description.erase(0, dash + 3);
-    return description == "invalid literal" ? "unexpected character; put keys and strings in double quotes"
+    return description == "invalid literal" ? "unexpected character; JSON needs plain double quotes and plain spaces"
                                             : description;
   }
 
@@ -103,13 +99,7 @@ class StrictJsonBuilder {
 }  // namespace
 
 nlohmann::json parse_strict_json(std::string_view text) {
-  if (!is_text(text)) {
-    if (const auto encoding = wide_encoding(text); !encoding.empty())
-      throw JsonError("the text is " + encoding + "; convert it to UTF-8");
-    if (text.starts_with("\x1f\x8b")) throw JsonError("the data is compressed with gzip; decompress it");
-    if (text.find('\0') != std::string_view::npos) throw JsonError("the data has a NUL byte; JSON text is expected");
-    throw JsonError("the text is not UTF-8 (probably Latin-1 or Windows-1252); convert it to UTF-8");
-  }
+  if (!is_text(text)) throw JsonError("the data is not UTF-8 text; convert it to UTF-8");
   nlohmann::json document;
   StrictJsonBuilder builder(text, document);
   nlohmann::json::sax_parse(text, &builder);

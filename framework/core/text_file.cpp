@@ -10,9 +10,9 @@
 namespace quadrille {
 namespace {
 
-std::optional<std::string> convert_to_utf8(std::string bytes, const std::string& encoding) {
+std::optional<std::string> from_utf16(std::string bytes) {
   std::string text(2 * bytes.size(), '\0');
-  auto* converter = iconv_open("UTF-8", encoding.c_str());
+  auto* converter = iconv_open("UTF-8", "UTF-16");
   if (reinterpret_cast<std::intptr_t>(converter) == -1) return std::nullopt;
   auto* from = bytes.data();
   auto* to = text.data();
@@ -27,17 +27,9 @@ std::optional<std::string> convert_to_utf8(std::string bytes, const std::string&
 
 }  // namespace
 
-std::string wide_encoding(std::string_view bytes) {
-  using namespace std::string_view_literals;
-  if (bytes.starts_with("\xFF\xFE\0\0"sv)) return "UTF-32LE";
-  if (bytes.starts_with("\0\0\xFE\xFF"sv)) return "UTF-32BE";
-  if (bytes.starts_with("\xFF\xFE")) return "UTF-16LE";
-  if (bytes.starts_with("\xFE\xFF")) return "UTF-16BE";
-  // Without a byte order mark, every second byte of ASCII text is zero.
-  if (bytes.size() < 4) return {};
-  if (bytes[0] != 0 && bytes[1] == 0 && bytes[2] != 0 && bytes[3] == 0) return "UTF-16LE";
-  if (bytes[0] == 0 && bytes[1] != 0 && bytes[2] == 0 && bytes[3] != 0) return "UTF-16BE";
-  return {};
+std::string_view without_utf8_mark(std::string_view bytes) {
+  constexpr std::string_view mark = "\xEF\xBB\xBF";
+  return bytes.substr(bytes.starts_with(mark) ? mark.size() : 0);
 }
 
 std::string read_file_bytes(const std::filesystem::path& file, std::size_t max_mib) {
@@ -56,17 +48,17 @@ std::string read_file_bytes(const std::filesystem::path& file, std::size_t max_m
 }
 
 std::string read_text_file(const std::filesystem::path& file, std::size_t max_mib) {
-  auto bytes = read_file_bytes(file, max_mib);
-  if (const auto encoding = wide_encoding(bytes); !encoding.empty()) {
-    auto converted = convert_to_utf8(std::move(bytes), encoding);
-    if (!converted) throw std::runtime_error(file.string() + " is not valid " + encoding + "; save it as UTF-8");
-    bytes = std::move(*converted);
-  }
+  const auto bytes = read_file_bytes(file, max_mib);
+  const bool has_utf16_mark = bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF");
+  const auto decoded = has_utf16_mark ? from_utf16(bytes) : std::string(without_utf8_mark(bytes));
+  if (!decoded || decoded->find('\0') != std::string::npos)
+    throw std::runtime_error(file.string() + " is neither UTF-8 nor UTF-16 with a byte order mark; save it as UTF-8");
   std::string text;
-  text.reserve(bytes.size());
-  for (auto at = bytes.starts_with(utf8_bom) ? utf8_bom.size() : 0; at < bytes.size(); ++at) {
-    if (bytes[at] == '\r' && bytes[at + 1] == '\n') continue;
-    text += bytes[at] == '\r' ? '\n' : bytes[at];
+  text.reserve(decoded->size());
+  char previous = 0;
+  for (const char c : *decoded) {
+    if (c != '\n' || previous != '\r') text += c == '\r' ? '\n' : c;
+    previous = c;
   }
   return text;
 }

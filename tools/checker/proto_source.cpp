@@ -31,7 +31,6 @@ std::optional<contract::Fault> scan_tokens(const std::string& name, std::string_
                                            std::vector<std::string>& imports) {
   constexpr int max_depth = 100;  // the parser recurses without a limit
   constexpr int max_tokens = 500'000;
-  if (text.starts_with(utf8_bom)) text.remove_prefix(utf8_bom.size());
   QuietTokenizer source(text);
   const auto& token = source.tokens.current();
   const auto here = [&] { return contract::Location{name, token.line + 1, token.column + 1}; };
@@ -65,11 +64,11 @@ std::optional<contract::Fault> scan_tokens(const std::string& name, std::string_
 
 ProtoSource::ProtoSource(const std::filesystem::path& file) {
   constexpr std::size_t max_mib = 8;
-  text = read_file_bytes(file, max_mib);
+  text = std::string(without_utf8_mark(read_file_bytes(file, max_mib)));
   const auto name = display_name(file);
   // These are refused and not converted, because protoc has to read the same file in the build.
-  if (const auto encoding = wide_encoding(text); !encoding.empty())
-    fault = {{name, 1, 1}, "the file is " + encoding + ", which protoc does not read", "save it as UTF-8"};
+  if (text.find('\0') != std::string::npos)
+    fault = {{name, 1, 1}, "the file is not UTF-8 text, which protoc needs", "save it as UTF-8"};
   else if (const auto cr = text.find('\r'); cr != std::string::npos && text.find("//") != std::string::npos &&
                                             text.find('\n') >= text.size() - 1 && cr + 2 < text.size())
     fault = {{name, 1, 1},

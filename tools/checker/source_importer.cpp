@@ -131,8 +131,7 @@ void SourceImporter::on_error(const std::string& name, int line, int column, con
   }
   if (silenced_.contains(name)) return;
   if (message.starts_with("Some options could not be correctly parsed"))
-    return refuse(name, {location, "an option has a string that is not UTF-8 (probably Latin-1 or Windows-1252)",
-                         "save the file as UTF-8"});
+    return refuse(name, {location, "an option has a string that is not UTF-8", "save the file as UTF-8"});
   add({location, to_text(message),
        message.find("is not defined") == std::string::npos ? "make the file valid protobuf"
                                                            : "correct the name, or import the file that declares it"});

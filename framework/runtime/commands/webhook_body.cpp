@@ -16,16 +16,15 @@ namespace {
 
 /// Clients such as `curl -d` send JSON with the content type of a form, so the body decides too.
 bool has_form(const http::Request& request) {
-  const auto first =
-      request.body.find_first_not_of(" \t\r\n", request.body.starts_with(utf8_bom) ? utf8_bom.size() : 0);
+  const auto body = without_utf8_mark(request.body);
+  const auto first = body.find_first_not_of(" \t\r\n");
   return lower_case(request.header("content-type")).starts_with("application/x-www-form-urlencoded") &&
-         first != std::string::npos && request.body[first] != '{' && request.body[first] != '[';
+         first != std::string::npos && body[first] != '{' && body[first] != '[';
 }
 
 /// `a[b]=1` and `a.b=1` make a nested object. `a[]=1` and a repeated name make an array.
 nlohmann::json parse_form(std::string_view body) {
   constexpr std::ptrdiff_t max_depth = 20;
-  if (body.starts_with(utf8_bom)) body.remove_prefix(utf8_bom.size());
   auto document = nlohmann::json::object();
   for (const auto& [name, value] : http::read_form(body.substr(0, body.find_last_not_of("\r\n") + 1))) {
     auto path = name.ends_with("[]") ? name.substr(0, name.size() - 2) : name;
@@ -140,7 +139,7 @@ bool fit_object(nlohmann::json& object, const google::protobuf::Descriptor& type
 WebhookBody::WebhookBody(const http::Request& request)
     : request_(request),
       is_form_(has_form(request)),
-      document_(is_form_ ? parse_form(request.body) : contract::parse_external_json(request.body)) {}
+      document_(is_form_ ? parse_form(without_utf8_mark(request.body)) : parse_strict_json(request.body)) {}
 
 std::string WebhookBody::text_at(const std::string& place) const {
   const auto* value = contract::find_member(document_, place);

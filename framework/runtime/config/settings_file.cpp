@@ -178,7 +178,7 @@ class SettingsParser {
       value += take_byte();
     }
     if (!take({&quote, 1}))
-      fail(std::string("the closing quote is missing or typographic; end the value with ") + quote);
+      fail(std::string("the closing quote is missing; end the value with ") + quote);
     check_characters(value);
     return value;
   }

@@ -115,7 +115,7 @@ control::v1::StuckMessage in_full(const WaitingMessage& message) {
   shown.set_payload(message.message.payload);
   if (is_import(message.message)) {
     try {
-      const auto body = contract::parse_external_json(message.message.payload);
+      const auto body = parse_strict_json(message.message.payload);
       if (body.is_object() && !body.contains("undecoded")) shown.set_payload_json(body.dump());
     } catch (const JsonError&) {
       return shown;

@@ -73,8 +73,8 @@ TEST_F(CommandRequests, InvalidBodiesGetTheCauseAndStartNothing) {
                                                 {with("2500", "9007199254740993.0"), "amount_cents must be"},
                                                 {with("\"ada\"", "7"), "must be a string"},
                                                 {with("item", "Item"), "unknown field"},
-                                                {with("ada", "\xE4"), "Latin-1"},
-                                                {as_utf16(body_), "UTF-16"},
+                                                {with("ada", "\xE4"), "not UTF-8"},
+                                                {as_utf16(body_), "not UTF-8"},
                                                 {"[" + body_ + "]", "JSON array"},
                                                 {repeated("[", 100'000), "100 levels"}}) {
     const auto response = post(body);

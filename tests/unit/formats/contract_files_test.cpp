@@ -88,9 +88,9 @@ TEST_F(ContractFiles, EditorFormsAreReadOrNamed) {
   const auto contracts = kitchen("p", {{"\n", "\r\n"}, {"// Serves tea", "\ufeff// Serves th\xE9"}});
   write("p/tea/._kitchen.proto", "macOS metadata");
   expect_answer(tool({"export", contracts, "--format", "asyncapi"}), 0);
-  for (const auto& [text, cause] : Replacements{{as_utf16(kitchen_steps), "UTF-16"},
+  for (const auto& [text, cause] : Replacements{{as_utf16(kitchen_steps), "not UTF-8"},
                                                 {replaced(kitchen_steps, {{"\n", "\r"}}), "CR alone"},
-                                                {replaced(kitchen_steps, {{"cooks", "K\xF6hler"}}), "Latin-1"},
+                                                {replaced(kitchen_steps, {{"cooks", "K\xF6hler"}}), "not UTF-8"},
                                                 {replaced(kitchen_steps, {{" = ", "\u00a0= "}}), "no-break space"}}) {
     write("p/tea/kitchen.proto", text);
     expect_one_error(contracts, {"kitchen.proto:", cause});

@@ -43,8 +43,8 @@ TEST_F(NdjsonFiles, TracestateIsKept) {
 TEST_F(NdjsonFiles, RefusalsNameLineAndCauseInOneLine) {
   const auto with = [&](const std::string& from, const std::string& to) { return replaced(sample_, {{from, to}}); };
   for (const auto& [text, cause] :
-       Replacements{{as_utf16(sample_), "UTF-16"},
-                    {with("A1", "\xC4"), "Latin-1"},
+       Replacements{{as_utf16(sample_), "not UTF-8"},
+                    {with("A1", "\xC4"), "not UTF-8"},
                     {"[" + sample_, "jq -c '.[]'"},
                     {with("{", "{\n"), "several lines"},
                     {with("}", "},"), "trailing comma"},

@@ -35,7 +35,7 @@ std::streamoff read_line(std::istream& input, std::string& line) {
 
 /// Any line can begin with a byte order mark, because files get concatenated. 0x1A ends a DOS text file.
 std::string_view line_content(std::string_view line) {
-  if (line.starts_with(utf8_bom)) line.remove_prefix(utf8_bom.size());
+  line = without_utf8_mark(line);
   line.remove_prefix(std::min(line.find_first_not_of(" \t"), line.size()));
   return line.substr(0, line.find_last_not_of(" \t\x1a") + 1);
 }

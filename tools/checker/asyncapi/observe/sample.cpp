@@ -5,6 +5,7 @@
 #include "core/envelope.hpp"
 #include "core/percent_encoding.hpp"
 #include "core/strict_json.hpp"
+#include "core/text_file.hpp"
 #include "core/utf8.hpp"
 
 #include <algorithm>
@@ -118,9 +119,9 @@ MessageFields::MessageFields(const Message& message) : message_(message) {
     const auto name = attribute_name(header);
     headers_.emplace(name, name.starts_with("ce") ? percent_decode(value).value_or(value) : value);
   }
-  const auto first = message.payload.find_first_not_of(" \t\r\n\xEF\xBB\xBF");
-  if (first != std::string::npos && message.payload.find_first_of("{[", first) == first)
-    document_ = json_or_discarded(message.payload);
+  const auto text = without_utf8_mark(message.payload);
+  const auto first = text.find_first_not_of(" \t\r\n");
+  if (first != std::string::npos && (text[first] == '{' || text[first] == '[')) document_ = json_or_discarded(text);
   if (headers_.contains("cetype") || !document_.is_object()) return;
   if (!document_.contains("specversion")) {
     envelope_ = envelope_attributes(document_);
