@@ -2,6 +2,7 @@
 
 #include "contract/declared.hpp"
 #include "contract/model.hpp"
+#include "core/hex.hpp"
 #include "core/sha256.hpp"
 
 #include <google/protobuf/descriptor.h>
@@ -20,15 +21,7 @@ using google::protobuf::EnumDescriptor;
 using google::protobuf::FieldDescriptor;
 
 /// The option as bytes in hexadecimal; deterministic because our options hold no maps and are all known here.
-std::string option_text(const google::protobuf::Message& option) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string text;
-  for (const unsigned char byte : option.SerializeAsString()) {
-    text += digits[byte >> 4U];
-    text += digits[byte & 15U];
-  }
-  return text;
-}
+std::string option_text(const google::protobuf::Message& option) { return hex_encode(option.SerializeAsString()); }
 
 class Canon {
  public:

@@ -44,13 +44,13 @@ HeaderOf header_lookup(const Message& message) {
 
 void optional(const HeaderOf& header_of, const std::string& name, std::string& into) {
   auto value = header_of(name);
-  std::optional<std::string> decoded;
+  std::string decoded;
   if (value && is_encoded(header_of, name, *value)) {
-    decoded = percent_decode(*value);
-    if (!decoded)
+    if (has_stray_percent(*value))
       throw Error(Disposition::park, "header " + name + " has invalid percent-encoding; write a percent sign as %25",
                   ReasonClass::contract);
-    value = *decoded;
+    decoded = percent_decode(*value);
+    value = decoded;
   }
   if (value && !is_text(*value))
     throw Error(Disposition::park, "header " + name + " is not UTF-8 text", ReasonClass::contract);
@@ -121,7 +121,7 @@ Event to_event(const Message& message) {
 std::string decoded_header(const Message& message, const std::string& name) {
   const auto header_of = header_lookup(message);
   const std::string value(header_of(name).value_or(""));
-  return to_text(is_encoded(header_of, name, value) ? percent_decode(value).value_or(value) : value);
+  return to_text(is_encoded(header_of, name, value) ? percent_decode(value) : value);
 }
 
 void read_event(std::string_view subject, std::string_view payload, const HeaderOf& header_of, Event& event) {

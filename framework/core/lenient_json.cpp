@@ -1,5 +1,6 @@
 #include "core/lenient_json.hpp"
 
+#include "core/hex.hpp"
 #include "core/utf8.hpp"
 
 namespace quadrille {
@@ -28,7 +29,6 @@ bool next_token_is(std::string_view rest, std::string_view characters) {
 
 /// A backslash before a letter or digit stays, so the unknown escape in "C:\data" remains an error.
 void copy_json_string(std::string_view& rest, std::string& json) {
-  constexpr std::string_view hex = "0123456789abcdef";
   const char quote = take_character(rest);
   json += '"';
   while (!rest.empty() && rest.front() != quote) {
@@ -39,7 +39,7 @@ void copy_json_string(std::string_view& rest, std::string& json) {
     const auto byte = static_cast<unsigned char>(c);
     const bool alphanumeric = (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
     if (byte < 0x20)
-      json += {'\\', 'u', '0', '0', hex[byte >> 4U], hex[byte & 15U]};
+      json += "\\u00" + hex_encode({&c, 1});
     else if (c == '"' || (escaped && (alphanumeric || c == '\\' || c == '/')))
       json += {'\\', c};
     else

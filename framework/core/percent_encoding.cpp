@@ -1,34 +1,49 @@
 #include "core/percent_encoding.hpp"
 
-#include <charconv>
+#include "core/hex.hpp"
+
+#include <boost/algorithm/hex.hpp>
+#include <cctype>
+#include <iterator>
 
 namespace quadrille {
+namespace {
+
+bool starts_with_escape(std::string_view text) {
+  const auto is_digit = [](unsigned char c) { return std::isxdigit(c) != 0; };
+  return text.size() >= 3 && text[0] == '%' && is_digit(text[1]) && is_digit(text[2]);
+}
+
+}  // namespace
 
 std::string percent_encode(std::string_view text, std::string_view reserved) {
-  constexpr std::string_view hex = "0123456789ABCDEF";
   std::string encoded;
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
-    if (byte > 0x20 && byte < 0x7f && c != '%' && reserved.find(c) == std::string_view::npos)
+    if (byte > 0x20 && byte < 0x7f && c != '%' && reserved.find(c) == std::string_view::npos) {
       encoded += c;
-    else
-      encoded += {'%', hex[byte >> 4U], hex[byte & 15U]};
+    } else {
+      encoded += '%';
+      boost::algorithm::hex(&c, &c + 1, std::back_inserter(encoded));  // in upper case, as RFC 3986 asks
+    }
   }
   return encoded;
 }
 
-std::optional<std::string> percent_decode(std::string_view text) {
+std::string percent_decode(std::string_view text) {
   std::string decoded;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    auto byte = static_cast<unsigned char>(text[at]);
-    if (byte == '%') {
-      const auto* hex = text.data() + at + 1;
-      at += 2;
-      if (at >= text.size() || std::from_chars(hex, hex + 2, byte, 16).ptr != hex + 2) return std::nullopt;
-    }
-    decoded += static_cast<char>(byte);
+  while (!text.empty()) {
+    const bool is_escape = starts_with_escape(text);
+    decoded += is_escape ? hex_decode(text.substr(1, 2)).value_or("") : std::string(1, text.front());
+    text.remove_prefix(is_escape ? 3 : 1);
   }
   return decoded;
+}
+
+bool has_stray_percent(std::string_view text) {
+  for (auto at = text.find('%'); at != std::string_view::npos; at = text.find('%', at + 1))
+    if (!starts_with_escape(text.substr(at))) return true;
+  return false;
 }
 
 }  // namespace quadrille

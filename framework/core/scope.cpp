@@ -52,7 +52,7 @@ Scope Scope::of(std::string_view trace_context) {
     auto entry = next_part(entries, ',');
     if (entry.starts_with(marks_entry)) scope.read_marks(entry.substr(marks_entry.size()));
     if (entry.starts_with(reason_entry))
-      scope.operator_reason_ = to_text(percent_decode(entry.substr(reason_entry.size())).value_or(""));
+      scope.operator_reason_ = to_text(percent_decode(entry.substr(reason_entry.size())));
     if (entry.starts_with(hops_entry)) scope.hop_discount_ = entry.substr(hops_entry.size());
     if (!entry.starts_with(scope_entry) || !scope.empty()) continue;
     for (entry.remove_prefix(scope_entry.size()); !entry.empty();) {

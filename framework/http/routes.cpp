@@ -1,29 +1,19 @@
 #include "http/routes.hpp"
 
 #include "core/lower_case.hpp"
+#include "core/percent_encoding.hpp"
 #include "core/utf8.hpp"
 #include "http/body.hpp"
 
-#include <charconv>
+#include <algorithm>
 
 namespace quadrille::http {
 namespace {
 
-/// %41 -> A. What is no such triple stays as it is.
-std::string decoded(std::string_view text, bool plus_is_space) {
-  std::string result;
-  result.reserve(text.size());
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    unsigned byte = 0;
-    const auto* digits = text.data() + i + 1;
-    if (text[i] == '%' && i + 2 < text.size() && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2) {
-      result += static_cast<char>(byte);
-      i += 2;
-    } else {
-      result += plus_is_space && text[i] == '+' ? ' ' : text[i];
-    }
-  }
-  return result;
+std::string form_decoded(std::string_view text) {
+  std::string spaced(text);
+  std::ranges::replace(spaced, '+', ' ');
+  return percent_decode(spaced);
 }
 
 /// The part of `path` behind the route's and a slash; nothing where it is another path.
@@ -32,7 +22,7 @@ std::optional<std::string> rest_below(const Route& route, std::string_view path)
     return std::nullopt;
   const auto rest = path.substr(route.path.size() + 1);
   // A slash in a key is written as %2F, which is no border between parts.
-  return rest.find('/') == std::string_view::npos ? std::optional(decoded(rest, false)) : std::nullopt;
+  return rest.find('/') == std::string_view::npos ? std::optional(percent_decode(rest)) : std::nullopt;
 }
 
 /// Some clients send the header with a plain body, for example to name its character set.
@@ -50,8 +40,8 @@ std::multimap<std::string, std::string> read_form(std::string_view text) {
     text.remove_prefix(std::min(pair.size() + 1, text.size()));
     if (pair.empty()) continue;
     const auto equals = std::min(pair.find('='), pair.size());
-    values.emplace(decoded(pair.substr(0, equals), true),
-                   equals == pair.size() ? std::string() : decoded(pair.substr(equals + 1), true));
+    values.emplace(form_decoded(pair.substr(0, equals)),
+                   equals == pair.size() ? std::string() : form_decoded(pair.substr(equals + 1)));
   }
   return values;
 }
@@ -60,7 +50,7 @@ const Route* Routes::find(std::string_view target, Request& request, Response& r
   target = target.substr(0, target.find('#'));
   const auto path = target.substr(0, target.find('?'));
   if (path.size() < target.size()) request.query = read_form(target.substr(path.size() + 1));
-  request.path = decoded(path, false);
+  request.path = percent_decode(path);
   std::string other_method;
   for (const auto& route : routes_) {
     auto rest = route.below ? rest_below(route, path) : std::nullopt;

@@ -1,6 +1,7 @@
 #include "jetstream/server_url.hpp"
 
 #include "core/ascii.hpp"
+#include "core/percent_encoding.hpp"
 #include "quadrille/error.hpp"
 
 #include <algorithm>
@@ -22,18 +23,6 @@ template <class Number>
 bool parse_digits(std::string_view text, Number& number, int base) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
   return error == std::errc{} && end == text.data() + text.size();
-}
-
-/// A percent sign that does not start an escape stands for itself.
-std::string percent_decoded(std::string_view text) {
-  std::string decoded;
-  while (!text.empty()) {
-    std::uint8_t byte = 0;
-    const bool escape = text.size() >= 3 && text[0] == '%' && parse_digits(text.substr(1, 2), byte, 16);
-    decoded += escape ? static_cast<char>(byte) : text[0];
-    text.remove_prefix(escape ? 3 : 1);
-  }
-  return decoded;
 }
 
 std::string host_and_port(std::string_view text) {
@@ -58,8 +47,8 @@ ServerUrl parse_server_url(std::string_view text) {
   if (const auto at = text.rfind('@'); at != std::string_view::npos) {
     const auto login = text.substr(0, at);
     const auto colon = login.find(':');
-    url.user = percent_decoded(login.substr(0, colon));
-    if (colon != std::string_view::npos) url.password = percent_decoded(login.substr(colon + 1));
+    url.user = percent_decode(login.substr(0, colon));
+    if (colon != std::string_view::npos) url.password = percent_decode(login.substr(colon + 1));
     text.remove_prefix(at + 1);
   }
   url.address = host_and_port(text);

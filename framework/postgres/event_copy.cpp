@@ -1,5 +1,6 @@
 #include "postgres/event_copy.hpp"
 
+#include "core/hex.hpp"
 #include "postgres/plain_connection.hpp"
 #include "postgres/replication/bytes.hpp"
 #include "quadrille/error.hpp"
@@ -37,22 +38,9 @@ std::int64_t number(ByteReader& row) {
 }
 
 void uuid(ByteReader& row, std::string& into) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  constexpr std::string_view form = "xx-x-x-x-xxx";  // an x is two bytes
-  const auto bytes = row.bytes(row.u32());
-  into.clear();
-  std::size_t next = 0;
-  for (const char c : form) {
-    if (c == '-') {
-      into += c;
-      continue;
-    }
-    for (const auto end = next + 2; next < end && next < bytes.size(); ++next) {
-      const auto byte = static_cast<unsigned char>(bytes[next]);
-      into += digits[byte >> 4U];
-      into += digits[byte & 0xfU];
-    }
-  }
+  into = hex_encode(row.bytes(row.u32()));
+  for (const std::size_t dash : {8U, 13U, 18U, 23U})
+    if (dash < into.size()) into.insert(dash, 1, '-');
 }
 
 TimePoint time(ByteReader& row) {

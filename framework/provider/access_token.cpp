@@ -2,6 +2,7 @@
 
 #include "core/base64.hpp"
 #include "core/json_member.hpp"
+#include "core/percent_encoding.hpp"
 #include "provider/masking.hpp"
 #include "provider/outcome.hpp"
 
@@ -28,7 +29,7 @@ std::chrono::seconds lifetime_in(const nlohmann::json& answer) {
 std::string form_encoded(const std::string& credentials) {
   const auto colon = credentials.find(':');
   if (colon == std::string::npos) return credentials;
-  return url_encoded(credentials.substr(0, colon)) + ":" + url_encoded(credentials.substr(colon + 1));
+  return percent_encode(credentials.substr(0, colon)) + ":" + percent_encode(credentials.substr(colon + 1));
 }
 
 }  // namespace

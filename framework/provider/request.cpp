@@ -28,7 +28,7 @@ std::string filled_path(const Request& request) {
     if (place == std::string::npos) refuse(request, "the path has more values than {}");
     if (place < pattern.find('?') && (value.empty() || value == "." || value == ".."))
       refuse(request, "a value in the path is empty, '.' or '..', which would name another resource");
-    path += pattern.substr(done, place - done) + url_encoded(value);
+    path += pattern.substr(done, place - done) + percent_encode(value);
     done = place + 2;
   }
   if (pattern.find("{}", done) != std::string::npos) refuse(request, "the path has more {} than values");
@@ -46,7 +46,7 @@ void append_form(std::string& form, const std::string& name, const nlohmann::jso
                   item.value(), repeats_names);
     }
   } else if (!value.is_null()) {
-    form += (form.empty() ? "" : "&") + url_encoded(name) + "=" + url_encoded(scalar_text(value));
+    form += (form.empty() ? "" : "&") + percent_encode(name) + "=" + percent_encode(scalar_text(value));
   }
 }
 
@@ -72,8 +72,6 @@ std::string method_of(Encoding encoding, const ProviderCall& call) {
 }
 
 }  // namespace
-
-std::string url_encoded(std::string_view text) { return percent_encode(text, "!\"#$&'()*+,/:;<=>?@[\\]^`{|}"); }
 
 std::string form_of(const nlohmann::json& members, bool repeats_names) {
   std::string form;

@@ -27,9 +27,6 @@ struct Request : detail::ProviderRequest {
 /// The body with the idempotency key as one more member. Throws Error(park) if the body has no place for it.
 [[nodiscard]] std::string body_with_key(const Request& request, const ProviderOptions& options, const std::string& key);
 
-/// Leaves only the unreserved characters of RFC 3986.
-[[nodiscard]] std::string url_encoded(std::string_view text);
-
 /// A null is left out.
 [[nodiscard]] std::string form_of(const nlohmann::json& members, bool repeats_names);
 

@@ -1,5 +1,6 @@
 #include "telemetry/otlp_encoding.hpp"
 
+#include "core/hex.hpp"
 #include "core/utf8.hpp"
 
 #include <google/protobuf/unknown_field_set.h>
@@ -52,10 +53,7 @@ void add_nested(WireMessage& parent, int field, const std::function<void(WireMes
 }
 
 void add_hex_id(WireMessage& message, int field, const std::string& hex) {
-  std::string bytes;
-  for (std::size_t i = 0; i + 1 < hex.size(); i += 2)
-    bytes += static_cast<char>(std::stoi(hex.substr(i, 2), nullptr, 16));
-  message.AddLengthDelimited(field, bytes);
+  message.AddLengthDelimited(field, hex_decode(hex).value_or(""));
 }
 
 /// Valid UTF-8 of at most `length` characters.

@@ -28,7 +28,7 @@ std::filesystem::path checkout_root() {
 }
 
 std::string artifact_uri(const std::string& file) {
-  const auto encode = [](const std::string& path) { return percent_encode(path, "\"#:<>?[\\]^`{|}"); };
+  const auto encode = [](const std::string& path) { return percent_encode(path, reserved_in_path); };
   if (file.empty()) return ".";
   if (!file.starts_with('/') && !is_file(file)) return encode(file);  // a name in a descriptor set, or a server
   const auto path = normal_path(file);

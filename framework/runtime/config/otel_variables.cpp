@@ -137,12 +137,11 @@ class OtelReader {
     for (const auto& entry : split(text(name))) {
       const auto equals = entry.find('=');
       const auto key = percent_decode(trim(entry.substr(0, equals)));
-      const auto value = equals == std::string::npos ? std::nullopt : percent_decode(trim(entry.substr(equals + 1)));
-      if (!key || key->empty() || !value) {
+      if (key.empty() || equals == std::string::npos || has_stray_percent(entry)) {
         warn(name, "write it as key=value,key=value with percent-encoded values");
         return {};
       }
-      all.emplace_back(*key, *value);
+      all.emplace_back(key, percent_decode(trim(entry.substr(equals + 1))));
     }
     return all;
   }

@@ -124,7 +124,6 @@ Response EdgeService::command(const Edge::CommandRoute& route, const Request& re
 }
 
 void EdgeService::complete(Response& response, const Edge::CommandRoute& route, const Request& request) {
-  constexpr std::string_view reserved = "/?#[]&+;=\"<>\\^`{|}";
   const auto body = nlohmann::json::parse(response.body, nullptr, false);
   if (!body.is_object()) return;  // a stored response is replayed whatever it holds
   const auto key = body.value("key", "");
@@ -132,8 +131,8 @@ void EdgeService::complete(Response& response, const Edge::CommandRoute& route, 
   const bool has_view =
       std::ranges::count(edge_.views(), route.path, &Edge::ViewRoute::path) > 0 && key != "." && key != "..";
   response.headers["Location"] =
-      (has_view ? route.path + "/" : sagas_path + ("/" + percent_encode(saga_id, reserved)) + "?key=") +
-      percent_encode(key, reserved);
+      (has_view ? route.path + "/" : sagas_path + ("/" + percent_encode(saga_id)) + "?key=") +
+      percent_encode(key);
   if (preferred_wait(request.header("prefer")).count() == 0 || part_.step(route.step).outside_sagas) return;
   try {
     auto result = saga(key, saga_id, request);

@@ -153,10 +153,9 @@ std::variant<ListRequest, http::Response> parse_list_request(const http::Request
 }
 
 std::string address_at_offset(const http::Request& request, std::uint64_t offset) {
-  constexpr std::string_view reserved = "?#[]&+;=\"<>\\^`{|}";
-  auto address = percent_encode(request.path, reserved) + "?";
+  auto address = percent_encode(request.path, reserved_in_path) + "?";
   for (const auto& [name, value] : request.query)
-    if (name != "offset") address.append(name).append("=").append(percent_encode(value, reserved)).append("&");
+    if (name != "offset") address.append(name).append("=").append(percent_encode(value)).append("&");
   return address + "offset=" + std::to_string(offset);
 }
 

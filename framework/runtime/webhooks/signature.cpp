@@ -1,6 +1,7 @@
 #include "quadrille/signature.hpp"
 
 #include "core/base64.hpp"
+#include "core/hex.hpp"
 #include "core/hmac.hpp"
 #include "core/lower_case.hpp"
 
@@ -31,10 +32,7 @@ std::string header_of(const Webhook::Request& request, const std::string& name) 
 }
 
 bool is_spelling_of(const std::string& sent, const std::string& bytes) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string hex;
-  for (const unsigned char byte : bytes) hex.append({digits[byte >> 4U], digits[byte & 15U]});
-  return equal_in_constant_time(lower_case(sent), hex) || equal_in_constant_time(sent, to_base64(bytes));
+  return equal_in_constant_time(lower_case(sent), hex_encode(bytes)) || equal_in_constant_time(sent, to_base64(bytes));
 }
 
 bool is_signed(const std::string& message, const SignatureParts& keys, const SignatureParts& signatures,

@@ -79,15 +79,14 @@ Value Documents::resolve(const Value& value, int depth) {
     throw BrokenReference(
         source, "$ref '" + reference + "' is a URL, which is not fetched; download the file and refer to its path");
   const auto hash = std::min(reference.find('#'), reference.size());
-  const auto decoded = [](const std::string& text) { return percent_decode(text).value_or(text); };
   auto path = value.file->path;
-  if (hash > 0) path = (path.parent_path() / decoded(reference.substr(0, hash))).lexically_normal();
+  if (hash > 0) path = (path.parent_path() / percent_decode(reference.substr(0, hash))).lexically_normal();
   if (std::error_code ignored; hash > 0 && !std::filesystem::is_regular_file(path, ignored))
     throw BrokenReference(source, "$ref '" + reference + "': there is no file " + path.string());
   if (hash > 0) referenced_.insert(path.string());
   auto target = hash > 0 ? open(path) : Value{value.file, value.file->root, false, {}};
   target.key = value.key;
-  std::istringstream tokens(decoded(reference.substr(std::min(hash + 2, reference.size()))));
+  std::istringstream tokens(percent_decode(reference.substr(std::min(hash + 2, reference.size()))));
   for (std::string token; std::getline(tokens, token, '/');) {
     const auto name = unescape_token(token);
     if (target[name].exists())

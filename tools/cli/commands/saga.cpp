@@ -3,6 +3,7 @@
 #include "cli/commands/project_defaults.hpp"
 #include "cli/commands/saga_reference.hpp"
 #include "cli/commands/source_arguments.hpp"
+#include "core/percent_encoding.hpp"
 #include "core/time_text.hpp"
 #include "operations/saga/act.hpp"
 #include "operations/saga/show.hpp"
@@ -50,7 +51,7 @@ nlohmann::ordered_json summarized_page(const saga::TrackerClient& client, const 
 }
 
 std::string summary_line(const saga::TrackerClient& client, const std::string& id) try {
-  const std::string summary = client.get("/api/summaries/" + saga::TrackerClient::segment(id), {}).at("summary");
+  const std::string summary = client.get("/api/summaries/" + percent_encode(id), {}).at("summary");
   return summary.empty() ? "" : terminal::printable(summary) + "\n";
 } catch (const std::exception&) {
   return "";  // the tracker is older or has lost NATS, and the saga is still worth showing
@@ -91,7 +92,7 @@ int show_one(const SagaOptions& options) try {
   const saga::TrackerClient::Query query =
       options.personal ? saga::TrackerClient::Query{{"personal", "1"}} : saga::TrackerClient::Query{};
   return terminal::show(options.watch, [&]() -> terminal::Look {
-    auto told = client.get("/api/sagas/" + saga::TrackerClient::segment(id), query);
+    auto told = client.get("/api/sagas/" + percent_encode(id), query);
     add_calls_if_stuck(client, id, told);
     return {terminal::as_table(options.format) ? saga::saga_text(told, SystemClock().now(), summary_line(client, id))
                                                : terminal::printable_json(told.dump(2)) + "\n"};

@@ -63,10 +63,6 @@ std::string read_token_file(const std::string& file) {
   return token.substr(0, token.find_last_not_of(" \t") + 1);
 }
 
-std::string TrackerClient::segment(const std::string& text) {
-  return percent_encode(text, R"("#$&+,/:;<=>?@[\]^`{|})");
-}
-
 TrackerClient::TrackerClient(const std::string& url, std::string token, const std::string& tls_ca)
     : url_(base_url(url)), token_(std::move(token)), tls_ca_(tls_ca) {
   refuse_plain_text(origin_of(url_), token_, tls_ca_);
@@ -83,7 +79,7 @@ Json TrackerClient::send(const std::string& method, const std::string& path, con
   constexpr std::size_t max_answer_bytes = 256U << 20U;
   auto url = http::Url::parse((url_.find("://") == std::string::npos ? "http://" : "") + url_ + path);
   if (!url) throw std::runtime_error("--tracker: '" + url_ + "' is not like http://127.0.0.1:8080");
-  for (const auto& [name, value] : query) url->query += (url->query.empty() ? "?" : "&") + name + "=" + segment(value);
+  for (const auto& [name, value] : query) url->query += (url->query.empty() ? "?" : "&") + name + "=" + percent_encode(value);
   std::map<std::string, std::string> headers{{"User-Agent", "quadrille"}};
   if (!body.empty()) headers["Content-Type"] = "application/json";
   if (!token_.empty()) headers["Authorization"] = "Bearer " + token_;

@@ -117,7 +117,7 @@ void add_identifiers(const nlohmann::json& object, const std::string& prefix, Te
 MessageFields::MessageFields(const Message& message) : message_(message) {
   for (const auto& [header, value] : message.headers) {
     const auto name = attribute_name(header);
-    headers_.emplace(name, name.starts_with("ce") ? percent_decode(value).value_or(value) : value);
+    headers_.emplace(name, name.starts_with("ce") ? percent_decode(value) : value);
   }
   const auto text = without_utf8_mark(message.payload);
   const auto first = text.find_first_not_of(" \t\r\n");
