@@ -6,6 +6,9 @@ target_compile_definitions(quadrille_core INTERFACE ${quadrille_steady_waits})
 target_sources(quadrille_core PRIVATE hex.cpp hmac.cpp lenient_json.cpp percent_encoding.cpp recurring.cpp sql_locks.cpp sql_shape.cpp sql_tokens.cpp strict_json.cpp text_file.cpp worker_pool.cpp)
 target_link_libraries(quadrille_core PRIVATE Iconv::Iconv nlohmann_json::nlohmann_json)
 
+# A library of its own, so that the code generator does not load libcurl.
+quadrille_library(url SOURCES url.cpp PRIVATE quadrille::core QuadrilleDep::curl)
+
 # A library of its own, since it changes with every commit: what generates code must not be built again for that.
 quadrille_library(version SOURCES version.cpp)
 set_source_files_properties(version.cpp PROPERTIES COMPILE_DEFINITIONS

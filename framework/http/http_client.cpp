@@ -1,215 +1,219 @@
 #include "http/http_client.hpp"
 
 #include "core/lower_case.hpp"
+#include "quadrille/error.hpp"
 
 #include <algorithm>
-#include <boost/asio/connect.hpp>
-#include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/ssl.hpp>
-#include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/http.hpp>
-#include <boost/beast/zlib/deflate_stream.hpp>
-#include <boost/crc.hpp>
+#include <charconv>
+#include <cstdlib>
 #include <ctime>
-#include <iomanip>
-#include <sstream>
+#include <curl/curl.h>
+#include <limits>
+#include <new>
+#include <stdexcept>
 #include <utility>
+
+static_assert(CURL_AT_LEAST_VERSION(7, 84, 0), "Quadrille needs libcurl 7.84 or newer");
 
 namespace quadrille::http {
 namespace {
 
-namespace asio = boost::asio;
-namespace wire = boost::beast::http;
-using asio::ip::tcp;
-using Post = wire::request<wire::string_body>;
-using Expired = std::function<bool()>;
+constexpr std::chrono::milliseconds connect_timeout = std::chrono::seconds(5);
+/// Many servers close an idle connection after five seconds. A request that meets that close has an unknown result.
+constexpr long max_idle_seconds = 4;
+constexpr std::size_t max_idle_connections = 64;
+constexpr std::size_t max_header_bytes = 300U << 10U;
 
-bool is_number(const std::string& text, std::size_t max_digits) {
-  return !text.empty() && text.size() <= max_digits && text.find_first_not_of("0123456789") == std::string::npos;
+struct Transfer {
+  const ClientRequest& request;
+  bool is_resend = false;
+  std::size_t header_bytes = 0;
+  Exchange exchange{};
+};
+
+/// libcurl calls it when it has a connection and is about to send. It sends a request again by itself if a reused
+/// connection ends without a response. That would double a call at a provider without keys, and the second result
+/// would hide that the first request may have been applied.
+int before_sending(void* data, char* /*peer*/, char* /*local*/, int /*peer_port*/, int /*local_port*/) {
+  auto& transfer = *static_cast<Transfer*>(data);
+  transfer.is_resend = std::exchange(transfer.exchange.may_have_arrived, true) && !transfer.request.may_resend;
+  return transfer.is_resend ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
 }
 
-/// Retry-After is a number of seconds or a date.
-std::chrono::seconds delay_in(const std::string& retry_after) {
-  if (is_number(retry_after, 18)) return std::chrono::seconds(std::stoll(retry_after));
-  std::istringstream text(retry_after);
-  text.imbue(std::locale::classic());
-  std::tm date{};
-  if (!(text >> std::get_time(&date, "%a, %d %b %Y %H:%M:%S GMT"))) return {};
-  return std::chrono::seconds(std::max<std::time_t>(0, timegm(&date) - std::time(nullptr)));
+std::size_t receive_body(char* bytes, std::size_t /*size*/, std::size_t count, void* data) {
+  auto& transfer = *static_cast<Transfer*>(data);
+  transfer.exchange.is_oversized = transfer.exchange.body.size() + count > transfer.request.max_body_bytes;
+  if (transfer.exchange.is_oversized) return 0;
+  transfer.exchange.body.append(bytes, count);
+  return count;
+}
+
+/// libcurl stores all headers and trailers, and not every version limits them. A short one also takes memory and time.
+std::size_t count_header(char* /*bytes*/, std::size_t /*size*/, std::size_t count, void* data) {
+  constexpr std::size_t min_cost = 128;
+  auto& total = static_cast<Transfer*>(data)->header_bytes;
+  total += std::max(count, min_cost);
+  return total > max_header_bytes ? 0 : count;
+}
+
+int check_cancellation(void* data, curl_off_t /*to_receive*/, curl_off_t /*received*/, curl_off_t /*to_send*/,
+                       curl_off_t /*sent*/) {
+  return static_cast<Transfer*>(data)->request.is_cancelled() ? 1 : 0;
+}
+
+/// A repeated header keeps its first value.
+Headers response_headers(CURL* handle) {
+  Headers headers;
+  for (curl_header* header = nullptr; (header = curl_easy_nextheader(handle, CURLH_HEADER, -1, header)) != nullptr;)
+    headers.emplace(lower_case(header->name), header->value);
+  return headers;
+}
+
+template <class Value>
+void set_option(CURL* handle, CURLoption option, Value value) {
+  if (const auto result = curl_easy_setopt(handle, option, value); result != CURLE_OK)
+    throw Error(Disposition::park,
+                "libcurl refuses option " + std::to_string(option) + ": " + curl_easy_strerror(result),
+                ReasonClass::configuration);
+}
+
+void set_target(CURL* handle, const ClientRequest& request) {
+  set_option(handle, CURLOPT_URL, request.url.text().c_str());
+  set_option(handle, CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
+  set_option(handle, CURLOPT_NOSIGNAL, 1L);
+  set_option(handle, CURLOPT_MAXAGE_CONN, max_idle_seconds);
+  set_option(handle, CURLOPT_TIMEOUT_MS, static_cast<long>(request.timeout.count()));
+  set_option(handle, CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(std::min(connect_timeout, request.timeout).count()));
+  set_option(handle, CURLOPT_MAXFILESIZE_LARGE, static_cast<curl_off_t>(request.max_body_bytes));
+  set_option(handle, CURLOPT_ACCEPT_ENCODING, "");  // the limit applies to the decoded body
+  // A proxy from the environment only tunnels TLS, so it never sees a token.
+  const bool may_use_proxy = request.peer == Peer::provider && request.url.is_https() && !request.url.is_loopback();
+  if (!may_use_proxy) set_option(handle, CURLOPT_PROXY, "");
+}
+
+void set_tls(CURL* handle, const ClientRequest& request) {
+  const auto& files = request.tls;
+  set_option(handle, CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2});
+  if (!files.authorities.empty()) {
+#if CURL_AT_LEAST_VERSION(7, 87, 0)
+    curl_easy_setopt(handle, CURLOPT_CA_CACHE_TIMEOUT, 0L);  // otherwise a renewed file is read only after a day
+#endif
+    set_option(handle, CURLOPT_CAINFO, files.authorities.c_str());
+    curl_easy_setopt(handle, CURLOPT_CAPATH, nullptr);  // fails for a TLS library that has no such folder
+  } else if (request.peer == Peer::own_service) {
+    if (const auto* file = std::getenv("SSL_CERT_FILE")) set_option(handle, CURLOPT_CAINFO, file);
+    if (const auto* folder = std::getenv("SSL_CERT_DIR")) curl_easy_setopt(handle, CURLOPT_CAPATH, folder);
+  }
+  if (!files.certificate.empty()) {
+    set_option(handle, CURLOPT_SSL_SESSIONID_CACHE, 0L);  // a resumed session would keep the previous certificate
+    set_option(handle, CURLOPT_SSLCERT, files.certificate.c_str());
+    set_option(handle, CURLOPT_KEYPASSWD, "");  // never asks on the terminal
+  }
+  if (!files.key.empty()) set_option(handle, CURLOPT_SSLKEY, files.key.c_str());
+}
+
+using HeaderList = std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)>;
+
+HeaderList header_list(const Headers& headers) {
+  HeaderList list(nullptr, curl_slist_free_all);
+  const auto append = [&](const std::string& line) {
+    auto* longer = curl_slist_append(list.get(), line.c_str());
+    if (longer == nullptr) throw std::bad_alloc();
+    if (!list) list.reset(longer);
+  };
+  // In libcurl, "name;" sends an empty header, and "name:" removes one of its own.
+  for (const auto& [name, value] : headers) append(value.empty() ? name + ";" : name + ": " + value);
+  append("expect:");
+  if (!headers.contains("content-type")) append("content-type:");
+  return list;
 }
 
 }  // namespace
 
-struct PostClient::Tls {
-  explicit Tls(const TlsFiles& files) {
-    const auto load = [](const std::string& file, const auto& read) {
-      try {
-        read();
-      } catch (const boost::system::system_error& error) {
-        throw std::runtime_error("cannot load " + file + ": " + error.code().message());
-      }
-    };
-    context.set_verify_mode(asio::ssl::verify_peer);
-    context.set_password_callback([](auto, auto) { return std::string(); });  // never asks on the terminal
-    if (files.authorities.empty())
-      context.set_default_verify_paths();
-    else
-      load(files.authorities, [&] { context.load_verify_file(files.authorities); });
-    if (files.certificate.empty() != files.key.empty())
-      throw std::runtime_error("a client certificate and its key must be given together");
-    if (files.key.empty()) return;
-    load(files.certificate, [&] { context.use_certificate_chain_file(files.certificate); });
-    load(files.key, [&] { context.use_private_key_file(files.key, asio::ssl::context::pem); });
+std::optional<std::chrono::seconds> retry_after_in(const Headers& headers) {
+  if (!headers.contains("retry-after")) return std::nullopt;
+  const auto& text = headers.at("retry-after");
+  if (!text.empty() && text.find_first_not_of("0123456789.") == std::string::npos) {
+    auto seconds = std::numeric_limits<std::int32_t>::max();  // stays if the number is larger
+    if (std::from_chars(text.data(), text.data() + text.size(), seconds).ec == std::errc::invalid_argument) return {};
+    return std::chrono::seconds(seconds);
   }
-
-  asio::ssl::context context{asio::ssl::context::tls_client};
-};
-
-/// Runs asynchronous operations one after another, so that each can be given up.
-class PostClient::Connection {
- public:
-  Connection(const Url& url, const TlsFiles& files, std::size_t max_body, const Expired& expired)
-      : max_body_(max_body) {
-    asio::async_connect(socket_, tcp::resolver(context_).resolve(url.host, url.port), Handler{error_});
-    wait(expired);
-    socket_.set_option(tcp::no_delay(true));
-    if (!url.tls) return;
-    auto& stream = tls_.emplace(socket_, credentials_.emplace(files).context);
-    SSL_set_tlsext_host_name(stream.native_handle(), url.host.c_str());
-    stream.set_verify_callback(asio::ssl::host_name_verification(url.host));
-    stream.async_handshake(asio::ssl::stream_base::client, Handler{error_});
-    wait(expired);
-  }
-
-  Reply exchange(const Post& request, const Expired& expired) {
-    return tls_ ? round_trip(*tls_, request, expired) : round_trip(socket_, request, expired);
-  }
-  [[nodiscard]] bool reusable() const { return reusable_; }
-
- private:
-  struct Handler {
-    boost::system::error_code& result;
-    void operator()(const boost::system::error_code& error, const auto&...) const { result = error; }
-  };
-
-  template <class Stream>
-  Reply round_trip(Stream& stream, const Post& request, const Expired& expired) {
-    constexpr std::size_t max_buffered = 64U << 10U;  // Beast has no limit for trailers and chunk lines
-    wire::async_write(stream, request, Handler{error_});
-    wait(expired);
-    for (boost::beast::flat_buffer buffer(max_buffered);;) {
-      wire::response_parser<wire::string_body> parser;
-      parser.body_limit(max_body_);
-      wire::async_read_header(stream, buffer, parser, Handler{error_});
-      wait(expired, wire::error::body_limit);
-      if (!error_ && !parser.is_done()) {
-        wire::async_read(stream, buffer, parser, Handler{error_});
-        wait(expired, wire::error::body_limit);
-      }
-      auto& response = parser.get();
-      if (response.result_int() / 100 == 1 && !expired()) continue;  // an interim response
-      reusable_ = !error_ && parser.keep_alive();
-      return {response.result_int(), delay_in(std::string(response[wire::field::retry_after])),
-              error_ ? "" : std::move(response.body())};
-    }
-  }
-
-  /// Waits for the operation that was started with a Handler.
-  void wait(const Expired& expired, const boost::system::error_code& tolerated = {}) {
-    for (context_.restart(); !context_.stopped();) {
-      context_.run_for(std::chrono::milliseconds(50));
-      if (context_.stopped() || !expired()) continue;
-      socket_.close();
-      context_.run();
-      throw std::runtime_error("the request timed out");
-    }
-    if (error_ && error_ != tolerated) throw std::runtime_error(error_.message());
-  }
-
-  std::size_t max_body_;
-  std::optional<Tls> credentials_;
-  asio::io_context context_;
-  tcp::socket socket_{context_};
-  std::optional<asio::ssl::stream<tcp::socket&>> tls_;
-  boost::system::error_code error_;
-  bool reusable_ = false;
-};
-
-std::optional<Url> Url::parse(const std::string& text) {
-  const auto scheme_end = text.find("://");
-  const auto scheme = lower_case(text.substr(0, scheme_end));
-  if (scheme_end == std::string::npos || (scheme != "http" && scheme != "https") ||
-      std::ranges::any_of(text, [](unsigned char c) { return c <= ' ' || c == 0x7F; }))
-    return std::nullopt;
-  Url url;
-  url.tls = scheme == "https";
-  auto rest = text.substr(0, text.find('#')).substr(scheme_end + 3);
-  if (const auto mark = rest.find('?'); mark != std::string::npos) {
-    url.query = rest.substr(mark);
-    rest.resize(mark);
-  }
-  url.host = url.authority = rest.substr(0, rest.find('/'));
-  url.path = rest == url.authority ? "/" : rest.substr(url.authority.size());
-  if (const auto colon = url.host.rfind(':'); colon != std::string::npos && !url.host.ends_with(']')) {
-    url.port = url.host.substr(colon + 1);
-    url.host.resize(colon);
-  }
-  if (url.port.empty()) url.port = url.tls ? "443" : "80";
-  if (url.host.starts_with('[') && url.host.ends_with(']')) url.host = url.host.substr(1, url.host.size() - 2);
-  if (url.host.empty() || url.authority.find('@') != std::string::npos || !is_number(url.port, 5) ||
-      std::stoi(url.port) > 65535)
-    return std::nullopt;
-  return url;
+  const auto until = curl_getdate(text.c_str(), nullptr);
+  if (until < 0) return std::nullopt;
+  const auto sent = headers.contains("date") ? curl_getdate(headers.at("date").c_str(), nullptr) : -1;
+  return std::chrono::seconds(until - (sent < 0 ? std::time(nullptr) : sent));
 }
 
-PostClient::PostClient(Url url, const TlsFiles& files, std::size_t max_body_bytes)
-    : url_(std::move(url)), files_(files), max_body_bytes_(max_body_bytes) {
-  if (url_.tls) static_cast<void>(Tls(files));
-}
+void HttpClient::Cleanup::operator()(void* handle) const { curl_easy_cleanup(handle); }
 
-PostClient::~PostClient() = default;
-
-PostClient::Reply PostClient::send(const std::string& method, const std::map<std::string, std::string>& headers,
-                                   const std::string& body, const Expired& expired) {
-  constexpr unsigned http_1_1 = 11;
-  Post request(wire::string_to_verb(method), url_.path + url_.query, http_1_1, body);
-  request.set(wire::field::host, url_.authority);
-  for (const auto& [name, value] : headers) request.set(name, value);
-  request.prepare_payload();
-  const auto exchange_on = [&](std::unique_ptr<Connection> connection) {
-    auto reply = connection->exchange(request, expired);
-    if (connection->reusable()) connection_ = std::move(connection);
-    return reply;
-  };
-  try {
-    if (connection_) return exchange_on(std::move(connection_));
-  } catch (const std::runtime_error&) {
-    if (expired()) throw;  // otherwise the server has probably closed the idle connection
+HttpClient::Handle HttpClient::take_handle() {
+  static const auto initialised = curl_global_init(CURL_GLOBAL_DEFAULT);
+  if (const std::scoped_lock lock(mutex_); !idle_.empty()) {
+    auto handle = std::move(idle_.back());
+    idle_.pop_back();
+    return handle;
   }
-  return exchange_on(std::make_unique<Connection>(url_, files_, max_body_bytes_, expired));
+  Handle handle(initialised == CURLE_OK ? curl_easy_init() : nullptr);
+  if (!handle) throw Error(Disposition::retry, "libcurl cannot start");
+  return handle;
 }
 
-// Beast's deflate keeps zlib out of the libraries that a participant links.
-std::string gzip(const std::string& bytes) {
-  namespace zlib = boost::beast::zlib;
-  // RFC 1952: the magic number, the method deflate, no flags, no time, and an unknown operating system.
-  std::string packed("\x1f\x8b\x08\0\0\0\0\0\0\xff", 10);
-  const auto header = packed.size();
-  packed.resize(header + zlib::deflate_upper_bound(bytes.size()));
-  zlib::z_params buffers;
-  buffers.next_in = bytes.data();
-  buffers.avail_in = bytes.size();
-  buffers.next_out = packed.data() + header;
-  buffers.avail_out = packed.size() - header;
-  boost::system::error_code error;
-  zlib::deflate_stream().write(buffers, zlib::Flush::finish, error);
-  if (error != zlib::error::end_of_stream) throw std::runtime_error("cannot compress the request");
-  packed.resize(header + buffers.total_out);
-  boost::crc_32_type checksum;
-  checksum.process_bytes(bytes.data(), bytes.size());
-  for (const auto word : {static_cast<std::uint32_t>(checksum.checksum()), static_cast<std::uint32_t>(bytes.size())})
-    for (unsigned shift = 0; shift < 32; shift += 8) packed += static_cast<char>((word >> shift) & 0xFFU);
-  return packed;
+Exchange HttpClient::send(const ClientRequest& request) {
+  Transfer transfer{.request = request};
+  const auto list = header_list(request.headers);
+  auto owned = take_handle();
+  auto* handle = owned.get();
+  set_target(handle, request);
+  set_tls(handle, request);
+  set_option(handle, CURLOPT_HTTPHEADER, list.get());
+  set_option(handle, CURLOPT_PREREQFUNCTION, before_sending);
+  set_option(handle, CURLOPT_PREREQDATA, &transfer);
+  set_option(handle, CURLOPT_HEADERFUNCTION, count_header);
+  set_option(handle, CURLOPT_HEADERDATA, &transfer);
+  set_option(handle, CURLOPT_WRITEFUNCTION, receive_body);
+  set_option(handle, CURLOPT_WRITEDATA, &transfer);
+  if (request.is_cancelled) {
+    set_option(handle, CURLOPT_NOPROGRESS, 0L);
+    set_option(handle, CURLOPT_XFERINFOFUNCTION, check_cancellation);
+    set_option(handle, CURLOPT_XFERINFODATA, &transfer);
+  }
+  if (request.method != "GET") {
+    set_option(handle, CURLOPT_CUSTOMREQUEST, request.method.c_str());
+    set_option(handle, CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
+    set_option(handle, CURLOPT_POSTFIELDS, request.body.empty() ? "" : request.body.data());  // null would read stdin
+  }
+
+  const auto result = curl_easy_perform(handle);
+  auto& exchange = transfer.exchange;
+  long status = 0;
+  curl_easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
+  exchange.status = static_cast<int>(status);
+  exchange.headers = response_headers(handle);
+  if (result == CURLE_FILESIZE_EXCEEDED) exchange.is_oversized = true;
+  // libcurl's detailed messages are not used, because they can quote the URL and the response.
+  if (exchange.is_oversized)
+    exchange.failure = "the response has more than " + std::to_string(request.max_body_bytes) + " bytes";
+  else if (transfer.header_bytes > max_header_bytes)
+    exchange.failure = "the headers or trailers of the response are too large";
+  else if (transfer.is_resend || (result == CURLE_COULDNT_CONNECT && exchange.may_have_arrived))
+    exchange.failure = "the connection was closed";
+  else if (result != CURLE_OK)
+    exchange.failure = curl_easy_strerror(result == CURLE_ABORTED_BY_CALLBACK ? CURLE_OPERATION_TIMEDOUT : result);
+  exchange.is_misconfigured =
+      result == CURLE_PEER_FAILED_VERIFICATION || result == CURLE_SSL_CACERT_BADFILE || result == CURLE_SSL_CERTPROBLEM;
+
+  curl_easy_reset(handle);  // keeps the connection
+  if (const std::scoped_lock lock(mutex_); idle_.size() < max_idle_connections) idle_.push_back(std::move(owned));
+  return std::move(exchange);
+}
+
+Exchange HttpClient::send_or_throw(const ClientRequest& request) {
+  auto exchange = send(request);
+  if (exchange.is_oversized)
+    exchange.body.clear();
+  else if (!exchange.failure.empty())
+    throw std::runtime_error(exchange.failure);
+  return exchange;
 }
 
 }  // namespace quadrille::http

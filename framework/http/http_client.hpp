@@ -1,67 +1,80 @@
 #pragma once
 
+#include "core/url.hpp"
+
 #include <chrono>
+#include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 namespace quadrille::http {
 
-struct Url {
-  bool tls = false;
-  std::string authority;
-  std::string host;
-  std::string port;
-  std::string path;   ///< begins with a slash
-  std::string query;  ///< empty, or begins with the question mark
+using Headers = std::map<std::string, std::string>;  ///< with lower-case names
 
-  /// Accepts http(s)://HOST[:PORT][/PATH][?QUERY][#FRAGMENT].
-  [[nodiscard]] static std::optional<Url> parse(const std::string& text);
-};
-
-/// PEM files, each of which may be empty.
+/// PEM files, each of which may be empty. They are read for each connection.
 struct TlsFiles {
-  std::string authorities;  ///< replaces the system's CA certificates
-  std::string certificate;  ///< the client's, with its chain
-  std::string key;
+  std::string authorities{};  ///< replaces the system's CA certificates
+  std::string certificate{};  ///< the client's, with its chain
+  std::string key{};
 };
 
-/// Sends requests to one URL, and keeps its connection open between requests. Used by one thread at a time.
-class PostClient {
+/// Decides which environment variables apply.
+enum class Peer : std::uint8_t {
+  own_service,  ///< reached without a proxy, and verified with SSL_CERT_FILE and SSL_CERT_DIR, as NATS is
+  provider,     ///< reached through https_proxy
+};
+
+struct ClientRequest {
+  std::string method = "POST";
+  Url url;
+  Headers headers{};
+  std::string_view body{};
+  Peer peer = Peer::own_service;
+  TlsFiles tls{};
+  std::chrono::milliseconds timeout{};
+  std::function<bool()> is_cancelled{};  ///< asked about once a second
+  std::size_t max_body_bytes = 4U << 20U;
+  bool may_resend = false;  ///< if a reused connection ends without a response
+};
+
+/// What has come of one attempt to send a request.
+struct Exchange {
+  bool may_have_arrived = false;
+  std::string failure{};          ///< why the response is missing or incomplete
+  bool is_misconfigured = false;  ///< the failure will not pass by itself
+  int status = 0;                 ///< 0 without a status line
+  std::string body{};
+  Headers headers{};
+  bool is_oversized = false;
+};
+
+/// A date counts from the response's own Date, so that the two clocks need not agree.
+[[nodiscard]] std::optional<std::chrono::seconds> retry_after_in(const Headers& headers);
+
+/// Sends requests with libcurl, and keeps their connections for the next ones. It follows no redirect. Thread-safe.
+class HttpClient {
  public:
-  struct Reply {
-    unsigned status = 0;
-    std::chrono::seconds retry_after{0};
-    std::string body;  ///< empty if it exceeds the limit
-  };
-
-  /// Does not connect yet. Throws std::runtime_error if an HTTPS URL has files that cannot be loaded.
-  PostClient(Url url, const TlsFiles& files, std::size_t max_body_bytes = 4U << 20U);
-  ~PostClient();
-  PostClient(const PostClient&) = delete;
-  PostClient& operator=(const PostClient&) = delete;
-
-  /// Throws std::runtime_error if the request fails, or `expired` becomes true first.
-  [[nodiscard]] Reply post(const std::map<std::string, std::string>& headers, const std::string& body,
-                           const std::function<bool()>& expired) {
-    return send("POST", headers, body, expired);
-  }
-  [[nodiscard]] Reply send(const std::string& method, const std::map<std::string, std::string>& headers,
-                           const std::string& body, const std::function<bool()>& expired);
+  [[nodiscard]] Exchange send(const ClientRequest& request);
+  /// Throws std::runtime_error in place of a failure. A body above the limit is no failure here, but empty.
+  [[nodiscard]] Exchange send_or_throw(const ClientRequest& request);
 
  private:
-  class Connection;
-  struct Tls;
+  struct Cleanup {
+    void operator()(void* handle) const;
+  };
+  /// It owns its connection. libcurl does not support a cache of connections that threads use at the same time.
+  using Handle = std::unique_ptr<void, Cleanup>;
+  [[nodiscard]] Handle take_handle();
 
-  Url url_;
-  TlsFiles files_;  ///< read for each connection
-  std::size_t max_body_bytes_;
-  std::unique_ptr<Connection> connection_;
+  std::mutex mutex_;
+  std::vector<Handle> idle_;
 };
-
-/// The bytes for `Content-Encoding: gzip`.
-[[nodiscard]] std::string gzip(const std::string& bytes);
 
 }  // namespace quadrille::http

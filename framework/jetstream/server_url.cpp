@@ -1,14 +1,10 @@
 #include "jetstream/server_url.hpp"
 
-#include "core/ascii.hpp"
 #include "core/percent_encoding.hpp"
+#include "core/url.hpp"
 #include "quadrille/error.hpp"
 
-#include <algorithm>
-#include <charconv>
-#include <cstdint>
 #include <sstream>
-#include <string_view>
 
 namespace quadrille::jetstream {
 namespace {
@@ -19,40 +15,24 @@ namespace {
                                      "special characters in a password, such as %2C for a comma");
 }
 
-template <class Number>
-bool parse_digits(std::string_view text, Number& number, int base) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
-  return error == std::errc{} && end == text.data() + text.size();
-}
-
-std::string host_and_port(std::string_view text) {
-  text = text.substr(0, text.find('/'));
-  const auto colon = text.ends_with(']') ? std::string_view::npos : text.rfind(':');
-  const auto host = text.substr(0, colon);
-  const auto digits = colon == std::string_view::npos ? std::string_view() : text.substr(colon + 1);
-  std::uint16_t port = 4222;
-  if (!digits.empty() && (!parse_digits(digits, port, 10) || port == 0)) reject_url("has an invalid port");
-  return std::string(host.empty() ? "localhost" : host) + ":" + std::to_string(port);
-}
-
-ServerUrl parse_server_url(std::string_view text) {
-  ServerUrl url;
-  if (const auto end = text.find("://"); end != std::string_view::npos) {
-    std::string scheme(text.substr(0, end));
-    std::ranges::transform(scheme, scheme.begin(), ascii::to_lower);
-    url.tls = scheme == "tls" || scheme == "nats+tls";
-    if (!url.tls && scheme != "nats" && scheme != "tcp") reject_url("has an unsupported scheme");
-    text.remove_prefix(end + 3);
-  }
-  if (const auto at = text.rfind('@'); at != std::string_view::npos) {
-    const auto login = text.substr(0, at);
+ServerUrl parse_server_url(std::string text) {
+  if (text.find("://") == std::string::npos) text.insert(0, "nats://");
+  ServerUrl server;
+  // As in nats.c, the login ends at the last @ and may contain a slash or a #. libcurl would take its start for a host.
+  const auto begin = text.find("://") + 3;
+  if (const auto at = text.rfind('@'); at != std::string::npos && at >= begin) {
+    const auto login = text.substr(begin, at - begin);
     const auto colon = login.find(':');
-    url.user = percent_decode(login.substr(0, colon));
-    if (colon != std::string_view::npos) url.password = percent_decode(login.substr(colon + 1));
-    text.remove_prefix(at + 1);
+    server.user = percent_decode(login.substr(0, colon));
+    if (colon != std::string::npos) server.password = percent_decode(login.substr(colon + 1));
+    text.erase(begin, at + 1 - begin);
   }
-  url.address = host_and_port(text);
-  return url;
+  const auto url = Url::parse(text);
+  if (!url || url->port == "0") reject_url("has an invalid host or port");
+  server.tls = url->scheme == "tls" || url->scheme == "nats+tls";
+  if (!server.tls && url->scheme != "nats" && url->scheme != "tcp") reject_url("has an unsupported scheme");
+  server.address = url->host + ":" + (url->port.empty() ? "4222" : url->port);
+  return server;
 }
 
 }  // namespace

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/clock.hpp"
-#include "provider/connections.hpp"
+#include "provider/request.hpp"
 #include "quadrille/error.hpp"
 
 #include <atomic>

@@ -25,6 +25,13 @@ std::optional<std::string> unless_empty(const std::string& text) {
   return text.empty() ? std::nullopt : std::optional(text);
 }
 
+/// The address without a final slash, so that the path of a request can be appended.
+std::optional<Url> base_url(const std::string& address) {
+  auto url = address.find_first_of("?#") == std::string::npos ? Url::parse_http(address) : std::nullopt;
+  if (url) url->path.erase(url->path.find_last_not_of('/') + 1);
+  return url;
+}
+
 }  // namespace
 
 Endpoint::OAuth::OAuth(const Endpoint& endpoint, const ProviderOAuth& grant)
@@ -66,9 +73,9 @@ void Endpoint::connect_to(const std::string& url, const std::string& token) {
 }
 
 std::string Endpoint::problem_with(const std::string& address, const std::string& secret) const {
-  const auto base = BaseUrl::parse(address);
+  const auto base = base_url(address);
   if (!base) return "use an https or http URL without a login or a query, such as https://api.example.com/v1";
-  if (!secret.empty() && !base->has_tls && !base->is_loopback && !allows_http_.get())
+  if (!secret.empty() && !base->is_https() && !base->is_loopback() && !allows_http_.get())
     return "the token would travel unencrypted; use https, or set --" + name_ + "-allow-http true";
   if (!is_header(options_.token_header, secret))
     return "the token cannot be sent in a header; the file of --" + name_ + "-token-file must have one line";
@@ -80,16 +87,26 @@ std::string Endpoint::problem_with(const std::string& address, const std::string
   return {};
 }
 
-Target Endpoint::target_of(const std::string& address, const std::string& what) const {
-  const auto base = BaseUrl::parse(address);
+http::ClientRequest Endpoint::target_of(const std::string& address, const std::string& what) const {
+  const auto base = base_url(address);
   if (const auto problem = problem_with(address, token_.get()); !base || !problem.empty())
     throw Error(Disposition::park, what + ": " + problem, ReasonClass::configuration);
   return {.url = *base,
+          .peer = http::Peer::provider,
+          .tls = {.authorities = tls_ca_.get(), .certificate = tls_certificate_.get(), .key = tls_key_.get()},
           .timeout = timeout_.get(),
-          .tls_ca = tls_ca_.get(),
-          .tls_certificate = tls_certificate_.get(),
-          .tls_key = tls_key_.get(),
           .max_body_bytes = response_limit_.get()};
+}
+
+Exchange Endpoint::send_to(http::ClientRequest target, const Request& request, Headers headers) {
+  const auto query = std::min(request.target.find('?'), request.target.size());
+  target.method = request.method;
+  target.url.path += request.target.substr(0, query);
+  target.url.query = request.target.substr(query);
+  target.headers = std::move(headers);
+  target.body = request.body;
+  target.may_resend = request.is_read;
+  return client_.send(target);
 }
 
 Headers Endpoint::headers_of(const Request& request, const std::string& key, const std::string& token) const {
@@ -114,7 +131,7 @@ std::string Endpoint::current_token(const std::string& rejected, std::vector<std
     const bool is_path = address.starts_with('/');
     request.target = is_path ? address : address.ends_with('/') ? "/" : "";
     const auto target = target_of(is_path ? url_.get() : address, "--" + name_ + "-token-url");
-    return connections_.send(target, request, request.headers);
+    return send_to(target, request, request.headers);
   }));
 }
 
@@ -123,11 +140,11 @@ Exchange Endpoint::send(Request request, const std::string& key, std::vector<std
   if (!key.empty() && !options_.key_member.empty() && request.headers.contains("content-type"))
     request.body = body_with_key(request, options_, key);
   const auto token = current_token("", secrets);
-  auto exchange = connections_.send(target, request, headers_of(request, key, token));
+  auto exchange = send_to(target, request, headers_of(request, key, token));
   if (exchange.status != 401) return exchange;
   const auto fresh = current_token(token, secrets);
   if (fresh == token || !is_header(options_.token_header, fresh)) return exchange;
-  exchange = connections_.send(target, request, headers_of(request, key, fresh));
+  exchange = send_to(target, request, headers_of(request, key, fresh));
   if (oauth_ && exchange.status != 401) oauth_->token.note_cure();
   return exchange;
 }

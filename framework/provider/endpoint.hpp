@@ -25,7 +25,9 @@ class Endpoint {
   /// Returns what is wrong with the address, or with sending the credentials to it.
   [[nodiscard]] std::string problem_with(const std::string& address, const std::string& secret) const;
   /// Throws Error(park), whose text begins with `what`, if the address cannot be used.
-  [[nodiscard]] Target target_of(const std::string& address, const std::string& what) const;
+  [[nodiscard]] http::ClientRequest target_of(const std::string& address, const std::string& what) const;
+  /// Sends a request that changes something at most once.
+  [[nodiscard]] Exchange send_to(http::ClientRequest target, const Request& request, Headers headers);
   [[nodiscard]] Headers headers_of(const Request& request, const std::string& key, const std::string& token) const;
   [[nodiscard]] std::string current_token(const std::string& rejected, std::vector<std::string>& secrets);
 
@@ -46,7 +48,7 @@ class Endpoint {
   };
   std::unique_ptr<OAuth> oauth_;  ///< may be null
   bool is_connected_ = false;
-  Connections connections_;
+  http::HttpClient client_;
 };
 
 }  // namespace quadrille::provider

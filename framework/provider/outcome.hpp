@@ -1,6 +1,6 @@
 #pragma once
 
-#include "provider/connections.hpp"
+#include "provider/request.hpp"
 
 #include <nlohmann/json.hpp>
 

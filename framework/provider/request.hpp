@@ -1,14 +1,16 @@
 #pragma once
 
+#include "http/http_client.hpp"
 #include "quadrille/detail/provider_stand_in.hpp"
 #include "quadrille/provider.hpp"
 
-#include <map>
 #include <string>
 
 namespace quadrille::provider {
 
-using Headers = std::map<std::string, std::string>;
+using http::Exchange;
+using http::Headers;
+using http::retry_after_in;
 
 enum class Encoding : std::uint8_t { json, form, query };
 

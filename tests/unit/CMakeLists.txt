@@ -2,7 +2,7 @@ quadrille_tests(core_tests IN unit_test
   SOURCES core/backoff_test.cpp core/envelope_test.cpp core/key_test.cpp core/patient_clock_test.cpp core/recent_test.cpp core/recurring_test.cpp
           core/redact_test.cpp core/reloaded_test.cpp core/sha256_test.cpp core/sql_shape_test.cpp core/subject_test.cpp core/time_text_test.cpp core/trace_context_test.cpp
           core/codecs_test.cpp core/text_file_test.cpp core/utf8_test.cpp core/uuid_test.cpp http/http_server_test.cpp http/rate_test.cpp postgres/event_rows_test.cpp
-          http/bounds_test.cpp http/overload_test.cpp telemetry/program_telemetry_test.cpp telemetry/repeated_lines_test.cpp
+          http/bounds_test.cpp http/http_client_test.cpp http/overload_test.cpp telemetry/program_telemetry_test.cpp telemetry/repeated_lines_test.cpp
           postgres/log_queue_test.cpp postgres/pgoutput_test.cpp contract/build_test.cpp contract/cpp_names_test.cpp
           contract/fingerprint_test.cpp contract/plugin_test.cpp contract/read_test.cpp orchestrator/engine_test.cpp
   DEPS quadrille::checker quadrille::core quadrille::embedded quadrille::http quadrille::orchestrator quadrille::postgres

@@ -150,7 +150,7 @@ class OtelReader {
     const auto name = exporter_variable("ENDPOINT");
     const auto given = text(name);
     if (given.empty() && !requested) return;
-    const auto url = http::Url::parse(given.empty() ? "http://localhost:4318" : given);
+    const auto url = Url::parse_http(given.empty() ? "http://localhost:4318" : given);
     if (!url) return warn(name, "expected an OTLP/HTTP URL without credentials, such as http://127.0.0.1:4318");
     settings_.endpoint = name == "OTEL_EXPORTER_OTLP_ENDPOINT" ? traces_url(*url) : *url;
   }
@@ -188,7 +188,7 @@ TraceSettings read_otel_variables(const VariableLookup& lookup, telemetry::Attri
   return settings;
 }
 
-http::Url traces_url(http::Url base) {
+Url traces_url(Url base) {
   base.path += base.path.ends_with('/') ? "v1/traces" : "/v1/traces";
   return base;
 }

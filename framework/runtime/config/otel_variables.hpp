@@ -9,7 +9,7 @@ namespace quadrille::runtime {
 /// How a process samples and exports its spans.
 struct TraceSettings {
   bool disabled = false;  ///< no export, even with an endpoint
-  std::optional<http::Url> endpoint;
+  std::optional<Url> endpoint;
   std::map<std::string, std::string> headers;  ///< by name in lower case
   std::string headers_file;                    ///< overrides them, and is read again for each request
   http::TlsFiles tls;
@@ -27,6 +27,6 @@ using VariableLookup = std::function<std::string(const std::string&)>;
 [[nodiscard]] TraceSettings read_otel_variables(const VariableLookup& lookup, telemetry::Attributes resource);
 
 /// The URL for traces below a collector's base URL.
-[[nodiscard]] http::Url traces_url(http::Url base);
+[[nodiscard]] Url traces_url(Url base);
 
 }  // namespace quadrille::runtime

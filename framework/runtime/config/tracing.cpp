@@ -4,8 +4,10 @@
 #include "core/reloaded.hpp"
 #include "core/text_file.hpp"
 #include "core/version.hpp"
+#include "http/gzip.hpp"
 #include "quadrille/error.hpp"
 
+#include <algorithm>
 #include <cstdlib>
 #include <sstream>
 
@@ -23,8 +25,8 @@ void read_otlp_headers(const std::string& file, std::map<std::string, std::strin
   }
 }
 
-http::Url otlp_endpoint_setting(const std::string& text) {
-  auto url = http::Url::parse(text);
+Url otlp_endpoint_setting(const std::string& text) {
+  auto url = Url::parse_http(text);
   if (!url)
     throw Error(Disposition::stop,
                 "setting otlp-endpoint: expected an OTLP/HTTP URL such as http://127.0.0.1:4318; put credentials into "
@@ -63,20 +65,26 @@ std::shared_ptr<telemetry::SpanExporter> make_span_exporter(const TraceSettings&
                                                             const telemetry::SpanExporter::Warn& warn) {
   for (const auto& warning : settings.warnings) warn(warning);
   if (settings.disabled || !settings.endpoint) return nullptr;
-  std::shared_ptr<http::PostClient> client;
-  try {
-    client = std::make_shared<http::PostClient>(*settings.endpoint, settings.tls);
-  } catch (const std::runtime_error& error) {
-    warn(std::string("spans are not exported: ") + error.what() +
-         "; check OTEL_EXPORTER_OTLP_CERTIFICATE, _CLIENT_CERTIFICATE and _CLIENT_KEY");
+  if (settings.endpoint->is_https() && settings.tls.certificate.empty() != settings.tls.key.empty()) {
+    warn("spans are not exported: set both OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE and _CLIENT_KEY");
     return nullptr;
   }
+  const auto client = std::make_shared<http::HttpClient>();
   const auto headers = std::make_shared<Reloaded<std::map<std::string, std::string>>>(
       std::vector{settings.headers_file}, [settings] { return otlp_request_headers(settings); }, warn);
-  const auto send = [client, headers, gzip = settings.gzip](const std::string& request,
-                                                            const std::function<bool()>& expired) {
-    auto reply = client->post(*headers->get(), gzip ? http::gzip(request) : request, expired);
-    return telemetry::SpanExporter::Reply{reply.status, reply.retry_after, std::move(reply.body)};
+  const auto send = [client, headers, settings, url = *settings.endpoint](const std::string& spans,
+                                                                          const std::function<bool()>& expired) {
+    const auto body = settings.gzip ? http::gzip(spans) : spans;
+    auto reply = client->send_or_throw({.url = url,
+                                        .headers = *headers->get(),
+                                        .body = body,
+                                        .tls = settings.tls,
+                                        .timeout = settings.exporter.request_timeout,
+                                        .is_cancelled = expired,
+                                        .may_resend = true});
+    constexpr std::chrono::seconds none{0};
+    const auto pause = std::max(none, http::retry_after_in(reply.headers).value_or(none));
+    return telemetry::SpanExporter::Reply{static_cast<unsigned>(reply.status), pause, std::move(reply.body)};
   };
   return std::make_shared<telemetry::SpanExporter>(settings.exporter, send, warn);
 }
@@ -90,7 +98,7 @@ std::shared_ptr<telemetry::SpanExporter> start_tracing(const Settings& settings,
   telemetry::set_sampler(tracing.sampler);
   auto exporter = make_span_exporter(tracing, [&log](const std::string& text) { log.warn(text); });
   if (const auto& url = tracing.endpoint; url && exporter)
-    log.info("exporting spans to " + url->authority + url->path);
+    log.info("exporting spans to " + url->authority() + url->path);
   else if (url && tracing.disabled)
     log.info("spans are not exported, because OTEL_SDK_DISABLED or OTEL_TRACES_EXPORTER turns the export off");
   return exporter;

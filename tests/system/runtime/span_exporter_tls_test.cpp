@@ -84,13 +84,18 @@ TEST_F(SpanExport, SendsHeadersAndGzipWithAClientCertificate) {
   EXPECT_LT(std::stoul(request.headers.find("Content-Length")->second), name.size() / 2);
   EXPECT_THAT(request.headers.find("User-Agent")->second, HasSubstr("Quadrille-OTLP-Exporter-Cpp/"));
 
-  variables["OTEL_EXPORTER_OTLP_CLIENT_KEY"] = server.key;
+  variables["OTEL_EXPORTER_OTLP_CLIENT_KEY"] = "";
   EXPECT_EQ(exporter_for(collector.url("https"), variables), nullptr);
-  EXPECT_THAT(awaited_warnings(), ElementsAre(HasSubstr("spans are not exported: cannot load")));
+  EXPECT_THAT(awaited_warnings(), ElementsAre(HasSubstr("spans are not exported: set both")));
 
-  http::PostClient distrustful(http::Url::parse(collector.url("https")).value_or(http::Url{}),
-                               {certificates.authority("other").certificate, client.certificate, client.key});
-  EXPECT_THROW(static_cast<void>(distrustful.post({}, "", [] { return false; })), std::runtime_error);
+  const auto other = certificates.authority("other").certificate;
+  for (const auto& files : {http::TlsFiles{other, client.certificate, client.key},
+                            http::TlsFiles{authority, client.certificate, server.key}}) {
+    const auto exchange = http::HttpClient().send({.url = Url::parse_http(collector.url("https")).value_or(Url{}),
+                                                   .tls = files,
+                                                   .timeout = std::chrono::minutes(1)});
+    EXPECT_TRUE(exchange.is_misconfigured) << exchange.failure;
+  }
 }
 
 }  // namespace

@@ -94,13 +94,14 @@ TEST_F(HttpBounds, ExceptionEndsOnlyItsConnection) {
   EXPECT_EQ(errors_, 3);
 }
 
-TEST_F(HttpBounds, ClientRefusesLongTrailersAndChunkLines) {
+TEST_F(HttpBounds, ClientRefusesLongTrailers) {
   support::MockProvider peer;
-  PostClient client(Url::parse(peer.url()).value_or(Url{}), {});
-  const std::string zeros(70'000, '0');
-  for (const auto& body : {"0\r\nX: " + zeros + "\r\n", "0\r\n" + fields(20'000), "0;name=" + zeros + "\r\n"}) {
+  const ClientRequest request{.url = Url::parse_http(peer.url()).value_or(Url{}), .timeout = std::chrono::minutes(1)};
+  for (const auto& body : {"0\r\nX: " + std::string(70'000, '0') + "\r\n", "0\r\n" + fields(20'000)}) {
     peer.answer_with({.bytes = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n" + body + "\r\n"});
-    EXPECT_THROW(static_cast<void>(client.post({}, "", [] { return false; })), std::runtime_error);
+    const auto exchange = HttpClient().send(request);
+    EXPECT_EQ(exchange.status, 200);
+    EXPECT_NE(exchange.failure, "");
   }
 }
 

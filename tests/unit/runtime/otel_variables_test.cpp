@@ -22,21 +22,20 @@ TraceSettings parsed(std::map<std::string, std::string> variables, const std::st
 
 std::string target_of(const TraceSettings& settings) {
   if (settings.disabled || !settings.endpoint) return "off";
-  const auto& url = *settings.endpoint;
-  return (url.tls ? "tls " : "") + url.host + " " + url.port + " " + url.path + url.query;
+  return settings.endpoint->text();
 }
 
 TEST(OtelVariables, ChooseTheEndpoint) {
   const std::string all = "OTEL_EXPORTER_OTLP_ENDPOINT";
   const std::string traces = "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT";
   EXPECT_EQ(target_of(parsed({})), "off");
-  EXPECT_EQ(target_of(parsed({{"OTEL_TRACES_EXPORTER", "otlp"}})), "localhost 4318 /v1/traces");
-  EXPECT_EQ(target_of(parsed({{all, "http://a:1"}, {traces, ""}})), "a 1 /v1/traces");
-  EXPECT_EQ(target_of(parsed({{all, "HTTPS://a:/base/?q=1"}})), "tls a 443 /base/v1/traces?q=1");
-  EXPECT_EQ(target_of(parsed({{all, "http://[::1]/v1/traces"}})), "::1 80 /v1/traces/v1/traces");
-  EXPECT_EQ(target_of(parsed({{all, "http://a"}, {traces, "http://b"}})), "b 80 /");
-  EXPECT_EQ(target_of(parsed({{traces, "http://b/spans/"}})), "b 80 /spans/");
-  EXPECT_EQ(target_of(parsed({{traces, "http://b"}}, "http://c/v1/traces")), "c 80 /v1/traces");
+  EXPECT_EQ(target_of(parsed({{"OTEL_TRACES_EXPORTER", "otlp"}})), "http://localhost:4318/v1/traces");
+  EXPECT_EQ(target_of(parsed({{all, "http://a:1"}, {traces, ""}})), "http://a:1/v1/traces");
+  EXPECT_EQ(target_of(parsed({{all, "HTTPS://a:/base/?q=1"}})), "https://a/base/v1/traces?q=1");
+  EXPECT_EQ(target_of(parsed({{all, "http://[::1]/v1/traces"}})), "http://[::1]/v1/traces/v1/traces");
+  EXPECT_EQ(target_of(parsed({{all, "http://a"}, {traces, "http://b"}})), "http://b/");
+  EXPECT_EQ(target_of(parsed({{traces, "http://b/spans/"}})), "http://b/spans/");
+  EXPECT_EQ(target_of(parsed({{traces, "http://b"}}, "http://c/v1/traces")), "http://c/v1/traces");
   EXPECT_EQ(target_of(parsed({{all, "http://a"}, {"OTEL_SDK_DISABLED", "TRUE"}}, "http://c")), "off");
   EXPECT_EQ(target_of(parsed({{all, "http://a"}, {"OTEL_TRACES_EXPORTER", "none"}})), "off");
   EXPECT_THROW(parsed({}, "a:4317"), Error);

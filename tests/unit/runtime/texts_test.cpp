@@ -27,7 +27,7 @@ std::string tracing_from(std::string words, const std::string& file) {
     };
     const auto& to = of.exporter;
     add("disabled", of.disabled);
-    if (const auto& url = of.endpoint) add(url->tls ? "https" : "http", url->authority + url->path + url->query);
+    if (const auto& url = of.endpoint) add(url->scheme, url->authority() + url->path + url->query);
     for (const auto& [name, value] : of.headers) add("header " + name, value);
     for (const auto& [name, value] : to.resource) add("resource " + name, value);
     add("tls", std::tuple(of.tls.authorities, of.tls.certificate, of.tls.key));

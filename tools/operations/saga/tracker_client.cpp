@@ -3,7 +3,6 @@
 #include "core/percent_encoding.hpp"
 #include "core/text_file.hpp"
 #include "http/http_client.hpp"
-#include "http/http_server.hpp"
 
 #include <sstream>
 #include <stdexcept>
@@ -13,32 +12,28 @@ namespace {
 
 using Json = TrackerClient::Json;
 
-/// The URL without its path.
-std::string origin_of(const std::string& url) {
-  const auto scheme = url.find("://");
-  return url.substr(0, url.find('/', scheme == std::string::npos ? 0 : scheme + 3));
-}
-
-/// Drops the fragment and the trailing slash of an address that was copied from the console.
-std::string base_url(std::string url) {
-  url = url.substr(0, url.find_first_of("?#"));
-  return url.substr(0, url.find_last_not_of('/') + 1);
+/// Drops the query, the fragment and the trailing slash of an address that was copied from the console.
+Url tracker_url(const std::string& text) {
+  auto url = Url::parse_http(text.find("://") == std::string::npos ? "http://" + text : text);
+  if (!url) throw std::runtime_error("--tracker: expected a URL without a login, such as http://127.0.0.1:8080");
+  url->path.erase(url->path.find_last_not_of('/') + 1);
+  url->query.clear();
+  return *url;
 }
 
 /// Nothing that was to be secret goes where others can read it.
-void refuse_plain_text(const std::string& url, const std::string& token, const std::string& tls_ca) {
-  if (url.starts_with("https://")) return;
+void refuse_plain_text(const Url& url, const std::string& token, const std::string& tls_ca) {
+  if (url.is_https()) return;
   if (!tls_ca.empty())
-    throw std::runtime_error("--tracker: '" + url +
+    throw std::runtime_error("--tracker: '" + url.text() +
                              "' is accessed without TLS, and --tracker-tls-ca is for TLS; write https://");
-  const auto scheme = url.find("://");
-  if (!token.empty() && !http::is_loopback(scheme == std::string::npos ? url : url.substr(scheme + 3)))
-    throw std::runtime_error("--tracker: '" + url +
+  if (!token.empty() && !url.is_loopback())
+    throw std::runtime_error("--tracker: '" + url.text() +
                              "' is accessed without TLS, so that others could read the token of --token-file; write "
                              "https://, or leave the token out");
 }
 
-Json read(const http::PostClient::Reply& answer, const std::string& url, const std::string& path) {
+Json read(const http::Exchange& answer, const std::string& url, const std::string& path) {
   auto body = Json::parse(answer.body, nullptr, false);
   if (answer.status / 100 == 2 && !body.is_discarded()) return body;
   if (answer.status / 100 == 2)
@@ -48,7 +43,7 @@ Json read(const http::PostClient::Reply& answer, const std::string& url, const s
   const std::string detail = body.is_object() ? body.value("detail", "") : "";
   const auto why = title.empty() ? "the tracker at " + url + " answers " + std::to_string(answer.status) + " to " + path
                                  : title + ": " + detail;
-  constexpr unsigned not_found = 404;
+  constexpr int not_found = 404;
   if (answer.status == not_found) throw NotThere(why);
   throw std::runtime_error(why);
 }
@@ -64,8 +59,8 @@ std::string read_token_file(const std::string& file) {
 }
 
 TrackerClient::TrackerClient(const std::string& url, std::string token, const std::string& tls_ca)
-    : url_(base_url(url)), token_(std::move(token)), tls_ca_(tls_ca) {
-  refuse_plain_text(origin_of(url_), token_, tls_ca_);
+    : url_(tracker_url(url)), token_(std::move(token)), tls_ca_(tls_ca) {
+  refuse_plain_text(url_, token_, tls_ca_);
 }
 
 Json TrackerClient::get(const std::string& path, const Query& query) const { return send("GET", path, query, ""); }
@@ -77,22 +72,26 @@ Json TrackerClient::post(const std::string& path, const Json& body) const {
 Json TrackerClient::send(const std::string& method, const std::string& path, const Query& query,
                          const std::string& body) const {
   constexpr std::size_t max_answer_bytes = 256U << 20U;
-  auto url = http::Url::parse((url_.find("://") == std::string::npos ? "http://" : "") + url_ + path);
-  if (!url) throw std::runtime_error("--tracker: '" + url_ + "' is not like http://127.0.0.1:8080");
-  for (const auto& [name, value] : query) url->query += (url->query.empty() ? "?" : "&") + name + "=" + percent_encode(value);
-  std::map<std::string, std::string> headers{{"User-Agent", "quadrille"}};
-  if (!body.empty()) headers["Content-Type"] = "application/json";
-  if (!token_.empty()) headers["Authorization"] = "Bearer " + token_;
-  http::PostClient client(*url, {tls_ca_, "", ""}, max_answer_bytes);
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(35);
-  http::PostClient::Reply answer;
-  try {
-    answer = client.send(method, headers, body, [&] { return std::chrono::steady_clock::now() > deadline; });
-  } catch (const std::runtime_error& error) {
-    throw std::runtime_error("the tracker at " + url_ + " does not respond (" + error.what() +
+  http::ClientRequest request{.method = method,
+                              .url = url_,
+                              .headers = {{"user-agent", "quadrille"}},
+                              .body = body,
+                              .tls = {.authorities = tls_ca_},
+                              .timeout = std::chrono::seconds(35),
+                              .max_body_bytes = max_answer_bytes};
+  request.url.path += path;
+  for (const auto& [name, value] : query)
+    request.url.query += (request.url.query.empty() ? "?" : "&") + name + "=" + percent_encode(value);
+  if (!body.empty()) request.headers["content-type"] = "application/json";
+  if (!token_.empty()) request.headers["authorization"] = "Bearer " + token_;
+  const auto answer = http::HttpClient().send(request);
+  if (answer.is_misconfigured)
+    throw std::runtime_error("the tracker at " + url_.text() + " cannot be verified (" + answer.failure +
+                             "); name the file of its certificate authority by --tracker-tls-ca");
+  if (!answer.failure.empty() && !answer.is_oversized)
+    throw std::runtime_error("the tracker at " + url_.text() + " does not respond (" + answer.failure +
                              "); start quadrille-tracker, or name another by --tracker");
-  }
-  return read(answer, url_, path);
+  return read(answer, url_.text(), path);
 }
 
 }  // namespace quadrille::saga

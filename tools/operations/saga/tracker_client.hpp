@@ -1,5 +1,7 @@
 #pragma once
 
+#include "core/url.hpp"
+
 #include <nlohmann/json.hpp>
 
 #include <map>
@@ -33,7 +35,7 @@ class TrackerClient {
   [[nodiscard]] Json send(const std::string& method, const std::string& path, const Query& query,
                           const std::string& body) const;
 
-  std::string url_;
+  Url url_;  ///< without a final slash
   std::string token_;
   std::string tls_ca_;
 };

@@ -11,11 +11,8 @@ set(quadrille_cmake ${CMAKE_INSTALL_LIBDIR}/cmake/quadrille)
 set(quadrille_linked
   quadrille_api quadrille_options quadrille_core quadrille_version quadrille_manual quadrille_contract quadrille_history quadrille_jetstream quadrille_postgres quadrille_telemetry
   quadrille_http quadrille_orchestrator quadrille_memory quadrille_casefile quadrille_casefile_messages quadrille_runtime quadrille_testing quadrille_rerun
-  quadrille_recovery quadrille_framework)
+  quadrille_url quadrille_recovery quadrille_framework quadrille_provider)
 list(APPEND quadrille_linked quadrille_testing_postgres quadrille_embedded quadrille_migrate quadrille_temporary quadrille_data)
-if(TARGET quadrille_provider)
-  list(APPEND quadrille_linked quadrille_provider)
-endif()
 target_compile_definitions(quadrille_testing_postgres INTERFACE
   $<INSTALL_INTERFACE:QUADRILLE_FRAMEWORK_MIGRATIONS="$<INSTALL_PREFIX>/${quadrille_share}/migrations/framework">)
 foreach(target ${quadrille_linked})
@@ -47,7 +44,7 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/tools/setup/cmake/libpqxx-cxx17 DESTINAT
 
 # For those who build without CMake: every archive, in the order of who needs whom.
 set(quadrille_archives
-  framework recovery rerun testing orchestrator runtime manual memory postgres jetstream http telemetry history contract casefile casefile_messages version core options)
+  framework recovery rerun testing orchestrator runtime manual memory postgres jetstream http telemetry history contract casefile casefile_messages version url core options)
 list(TRANSFORM quadrille_archives PREPEND "-lquadrille_")
 list(JOIN quadrille_archives " " quadrille_archives)
 list(TRANSFORM quadrille_steady_waits PREPEND -D OUTPUT_VARIABLE quadrille_pc_definitions)
@@ -66,10 +63,8 @@ endif()
 file(RELATIVE_PATH quadrille_up /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
 configure_file(${PROJECT_SOURCE_DIR}/tools/setup/cmake/quadrille.pc.in ${PROJECT_BINARY_DIR}/quadrille.pc @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/quadrille.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
-if(TARGET quadrille_provider)
-  configure_file(${PROJECT_SOURCE_DIR}/tools/setup/cmake/quadrille-provider.pc.in ${PROJECT_BINARY_DIR}/quadrille-provider.pc @ONLY)
-  install(FILES ${PROJECT_BINARY_DIR}/quadrille-provider.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
-endif()
+configure_file(${PROJECT_SOURCE_DIR}/tools/setup/cmake/quadrille-provider.pc.in ${PROJECT_BINARY_DIR}/quadrille-provider.pc @ONLY)
+install(FILES ${PROJECT_BINARY_DIR}/quadrille-provider.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
 
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/contracts/quadrille DESTINATION ${quadrille_share}/contracts COMPONENT tools)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/migrations/framework DESTINATION ${quadrille_share}/migrations COMPONENT tools)

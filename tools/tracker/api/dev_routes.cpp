@@ -20,16 +20,17 @@ http::Response send_command(const std::string& file, const http::Request& reques
   auto service = dev_services(file)[request.asked("participant")];
   const auto path = request.asked("path");
   const auto url = service["openapi"]["paths"][path].contains("post")
-                       ? http::Url::parse(service.value("url", "") + path)
+                       ? Url::parse_http(service.value("url", "") + path)
                        : std::nullopt;
-  if (!url || !http::is_loopback(url->authority)) return http::problem(404, "No such command", "reload the page");
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::minutes(1);
+  if (!url || !url->is_loopback()) return http::problem(404, "No such command", "reload the page");
   const auto key = request.header("idempotency-key");
-  auto reply = http::PostClient(*url, {}).post(
-      {{"Content-Type", "application/json"}, {"Idempotency-Key", key.empty() ? new_uuid() : key}}, request.body,
-      [&] { return std::chrono::steady_clock::now() > deadline; });
+  auto reply = http::HttpClient().send_or_throw(
+      {.url = *url,
+       .headers = {{"content-type", "application/json"}, {"idempotency-key", key.empty() ? new_uuid() : key}},
+       .body = request.body,
+       .timeout = std::chrono::minutes(1)});
   // The participant's 401 is not about the tracker's token.
-  return {.status = reply.status == 401 ? 403 : static_cast<int>(reply.status), .body = std::move(reply.body)};
+  return {.status = reply.status == 401 ? 403 : reply.status, .body = std::move(reply.body)};
 } catch (const std::exception& error) {
   return http::problem(502, "The participant does not respond", error.what());
 }
