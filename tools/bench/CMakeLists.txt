@@ -11,13 +11,6 @@ quadrille_program(bench-tracker
   DEPS quadrille::shop_load quadrille::saga quadrille::jetstream nlohmann_json::nlohmann_json QuadrilleDep::pqxx CLI11::CLI11)
 add_dependencies(bench-tracker quadrille quadrille-tracker shop-order shop-payment shop-inventory shop-shipping)
 
-# Choreographed and orchestrated.
-quadrille_program(bench-styles
-  SOURCES styles_bench.cpp
-  DEPS quadrille::dev quadrille::embedded nlohmann_json::nlohmann_json QuadrilleDep::pqxx QuadrilleDep::httplib CLI11::CLI11)
-target_include_directories(bench-styles PRIVATE ${PROJECT_SOURCE_DIR}/tools)
-add_dependencies(bench-styles shop-order shop-payment shop-inventory shop-shipping orchestrated-checkout orchestrated-till orchestrated-shelf orchestrated-parcels)
-
 # Reading what was recorded.
 quadrille_program(bench-replay
   SOURCES replay/raw.cpp replay/replay_bench.cpp replay/synthetic.cpp
@@ -30,8 +23,8 @@ target_compile_definitions(bench-replay PRIVATE QUADRILLE_MIGRATIONS="${PROJECT_
 add_subdirectory(contracts)
 quadrille_program(bench-participant SOURCES path/participant_main.cpp DEPS quadrille::framework bench_contracts)
 quadrille_program(bench-path
-  SOURCES path/drain.cpp path/figures.cpp path/latency.cpp path/main.cpp path/naive.cpp path/outage.cpp path/raw_jetstream.cpp path/raw_postgres.cpp path/saga_load.cpp
-          path/sagas.cpp path/soak.cpp path/stand.cpp path/store.cpp path/watch.cpp
+  SOURCES path/figures.cpp path/latency.cpp path/main.cpp path/outage.cpp path/raw_jetstream.cpp path/raw_postgres.cpp path/saga_load.cpp
+          path/sagas.cpp path/soak.cpp path/stand.cpp path/watch.cpp
   DEPS quadrille::dev quadrille::runtime quadrille::postgres quadrille::jetstream bench_contracts nlohmann_json::nlohmann_json QuadrilleDep::pqxx QuadrilleDep::pq QuadrilleDep::nats
        CLI11::CLI11 ${quadrille_allocator})
 target_include_directories(bench-participant PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
@@ -47,7 +40,7 @@ add_dependencies(bench-year quadrille shop-order shop-payment shop-inventory sho
 quadrille_program(bench-distance SOURCES card/distance.cpp DEPS Threads::Threads)
 
 add_custom_target(benchmarks)
-add_dependencies(benchmarks bench-checker bench-distance bench-lookup bench-path bench-replay bench-styles bench-tracker bench-year)
+add_dependencies(benchmarks bench-checker bench-distance bench-lookup bench-path bench-replay bench-tracker bench-year)
 
 if(PROJECT_IS_TOP_LEVEL)  # a parent project has no purchase_contract
   quadrille_program(bench-purchase SOURCES purchase/main.cpp DEPS purchase_contract quadrille::framework)

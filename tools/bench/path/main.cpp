@@ -15,7 +15,6 @@ struct Choice {
   bool quick = false;
   bool json = false;
   int soak_minutes = 0;
-  std::size_t stored_most = 1'000'000;
   std::vector<std::string> only;
 
   [[nodiscard]] bool wants(const std::string& part) const {
@@ -29,22 +28,12 @@ void measure_with(bool log_tailing, const Choice& choice, const Extent& extent, 
   if (!log_tailing) {
     measure_postgres(stand, figures, extent);
     measure_jetstream(stand, load, figures, extent);
-    if (choice.wants("naive")) measure_naive(stand, figures, extent);
-    if (choice.wants("store")) measure_store(stand, load, figures, extent);
   }
-  if (choice.wants("drain")) measure_drain(stand, load, figures, extent);
   if (choice.wants("sagas") || choice.wants("latency")) measure_sagas(stand, load, figures, extent);
   if (choice.wants("latency")) measure_latency(stand, load, figures, extent);
   if (extent.backlog > 0 && choice.wants("outage")) measure_outage(stand, load, figures, extent);
   if (log_tailing && choice.wants("instances") && choice.wants("sagas"))
     measure_instances(stand, load, figures, extent);
-  if (!log_tailing && choice.wants("store")) measure_growth(stand, figures, extent);
-}
-
-void compare_with_naive(Figures& figures) {
-  for (const auto* relay : {"polling", "tailing"})
-    figures.add({std::string("sagas_naive_") + relay, std::string("three-step sagas, ") + relay + ", vs. naive code",
-                 figures.value(std::string("sagas_") + relay), "steps/s", "naive", ">= 8"});
 }
 
 int run(int argc, char** argv) {
@@ -60,13 +49,9 @@ int run(int argc, char** argv) {
                "Run for about a minute and skip the outage; ratios are a few percent less precise");
   app.add_flag("--json", choice.json, "Print the results as JSON instead of a table");
   app.add_option("--only", choice.only,
-                 "Measure only the raw limits and these parts: naive, store, drain, sagas, latency, outage, instances")
+                 "Measure only the raw limits and these parts: sagas, latency, outage, instances")
       ->delimiter(',')
-      ->check(CLI::IsMember({"naive", "store", "drain", "sagas", "latency", "outage", "instances"}));
-  app.add_option(
-         "--stored-most", choice.stored_most,
-         "Maximum number of stored events at which a step is measured; 10000000 adds several minutes and gigabytes")
-      ->capture_default_str();
+      ->check(CLI::IsMember({"sagas", "latency", "outage", "instances"}));
   app.add_option(
          "--soak", choice.soak_minutes,
          "Run only a soak test: 80 % of the peak rate for this many minutes, then 200 %; see tests/campaigns/soak")
@@ -77,19 +62,17 @@ int run(int argc, char** argv) {
     SagaLoad load(stand);
     return soak(stand, load, std::chrono::minutes(choice.soak_minutes)) ? 0 : 1;
   }
-  Extent extent{.stored_most = choice.stored_most};
+  Extent extent;
   if (choice.quick)
     extent = {.quick = true,
               .sagas = 15'000,
               .messages = 30'000,
               .seconds = 2,
-              .stored_most = 100'000,
               .instances_most = 2,
               .backlog = 0};
   Figures figures;
   measure_with(false, choice, extent, figures);
   measure_with(true, choice, extent, figures);
-  if (choice.wants("naive") && choice.wants("sagas")) compare_with_naive(figures);
   std::cout << (choice.json ? figures.json() : figures.table());
   return 0;
 }

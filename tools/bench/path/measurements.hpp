@@ -13,12 +13,6 @@ namespace quadrille::bench {
 void measure_postgres(Stand& stand, Figures& figures, const Extent& extent);
 /// JetStream alone, with nats.c: asynchronous publish, pull with acknowledgements.
 void measure_jetstream(Stand& stand, SagaLoad& load, Figures& figures, const Extent& extent);
-/// The store's append, and inbox claim with step, without a broker.
-void measure_store(Stand& stand, SagaLoad& load, Figures& figures, const Extent& extent);
-/// What a step costs beside 10^3 to 10^6 stored events.
-void measure_growth(Stand& stand, Figures& figures, const Extent& extent);
-/// From a full outbox to the broker. Figures of the relay that the stand has.
-void measure_drain(Stand& stand, SagaLoad& load, Figures& figures, const Extent& extent);
 /// Whole sagas at the highest rate, with the memory of the participants.
 void measure_sagas(Stand& stand, SagaLoad& load, Figures& figures, const Extent& extent);
 /// Latencies at a tenth of the highest rate that was measured.
@@ -28,9 +22,6 @@ void measure_latency(Stand& stand, SagaLoad& load, Figures& figures, const Exten
 void measure_outage(Stand& stand, SagaLoad& load, Figures& figures, const Extent& extent);
 /// The same sagas with several instances of each participant.
 void measure_instances(Stand& stand, SagaLoad& load, Figures& figures, const Extent& extent);
-/// The same sagas as they are usually written by hand: a message a transaction, a poll every 200 ms, one publish
-/// after the other.
-void measure_naive(Stand& stand, Figures& figures, const Extent& extent);
 /// Sagas at 80 per cent of the highest rate for that long, then at twice that rate for a while, line by line. False
 /// where something was lost or doubled, or where memory, open files or an outbox grew with the time.
 [[nodiscard]] bool soak(Stand& stand, SagaLoad& load, std::chrono::seconds length);

@@ -23,7 +23,7 @@ void drain_after(Stand& stand, SagaLoad& load, Figures& figures, std::size_t eve
   }
   const auto name = relay_name(stand);
   figures.add({"backlog_" + name, std::to_string(events) + " events left by an outage, drained by " + name,
-               static_cast<double>(events) / watch.seconds(), "msg/s", "drain_" + name});
+               static_cast<double>(events) / watch.seconds(), "msg/s", "raw.publish_events"});
   figures.add({"backlog_memory_tenth_" + name, "  peak memory, first 10 % published", at_a_tenth, "MB"});
   figures.add({"backlog_memory_" + name, "  peak memory, all published", stand.memory("opener").peak_megabytes, "MB",
                "backlog_memory_tenth_" + name, "<= 1.2"});

@@ -43,9 +43,6 @@ class SagaLoad {
   [[nodiscard]] std::size_t pending();
   /// Publishes beginnings that no database knows. Throws std::runtime_error when the broker does not take them.
   void publish(std::size_t sagas);
-  [[nodiscard]] Store& store() { return *store_; }
-  [[nodiscard]] Broker& broker() { return *broker_; }
-  [[nodiscard]] const runtime::Part& part() const { return part_; }
   /// What a beginning looks like on the wire.
   [[nodiscard]] Message message() const;
 

@@ -16,7 +16,6 @@ struct Extent {
   std::size_t sagas = 60'000;           ///< of one measurement of throughput
   std::size_t messages = 100'000;       ///< of one measurement of a relay or of the broker
   double seconds = 5;                   ///< of one measurement of the database
-  std::size_t stored_most = 1'000'000;  ///< events in the store at most
   std::size_t instances_most = 4;
   std::size_t backlog = 1'000'000;  ///< events that an outage leaves; 0: there is none
 };
