@@ -49,8 +49,8 @@ class First final : public ::bench::first::v1::steps::FirstWith<Once> {
                                        const Once& state) override {
     if (state.done) return step.already_recorded();
     if (const bool hangs = begun.content().starts_with("hang"); hangs || begun.content().starts_with("slow")) {
-      step.call("charge", [](const std::string&) {});
-      std::this_thread::sleep_for(std::chrono::milliseconds(hangs ? 8000 : 100));
+      const std::chrono::milliseconds duration(hangs ? 8000 : 100);
+      step.call("charge", [&](const std::string&) { std::this_thread::sleep_for(duration); });
     }
     ::bench::first::v1::HandOutcome outcome;
     pass_on(begun.content(), *outcome.mutable_handed());
