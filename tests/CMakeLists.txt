@@ -48,6 +48,7 @@ quadrille_test_program(runtime_test LABEL unit_runtime TIMEOUT 60 BY_SUITE)
 quadrille_test_program(tools_test LABEL unit TIMEOUT 300 BY_SUITE RUNS ${shop} purchase quadrille unit_test)
 quadrille_test_program(simulation_test LABEL unit TIMEOUT 120)
 quadrille_test_program(ports_test LABEL contract TIMEOUT 180)
+quadrille_test_program(traffic_test LABEL contract TIMEOUT 180 RUNS meters)
 quadrille_test_program(system_test LABEL integration TIMEOUT 400
   RUNS ${shop} hasty-checkout orchestrated-checkout orchestrated-parcels orchestrated-shelf orchestrated-till patterns
        project-headers installable quadrille-demo
@@ -60,7 +61,7 @@ quadrille_test_program(conducted_pivot_test LABEL full TIMEOUT 60)
 
 # What tools/test builds without --all: the programs of the labels unit, unit_runtime, contract and readme.
 add_custom_target(quick-tests)
-add_dependencies(quick-tests ports_test purchase quadrille runtime_test simulation_test tools_test unit_test with-shared-servers)
+add_dependencies(quick-tests ports_test purchase quadrille runtime_test simulation_test tools_test traffic_test unit_test with-shared-servers)
 set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES
   ${CMAKE_CURRENT_SOURCE_DIR}/weights.cmake ${CMAKE_CURRENT_SOURCE_DIR}/suites.cmake ${suite_scripts})
 

@@ -7,7 +7,8 @@
 
 namespace quadrille {
 
-/// The bytes after the UTF-8 byte order mark, with which Windows programs begin a text. nlohmann/json needs no such help.
+/// The bytes after the UTF-8 byte order mark, with which Windows programs begin a text. nlohmann/json needs no such
+/// help.
 [[nodiscard]] std::string_view without_utf8_mark(std::string_view bytes);
 
 /// Throws std::runtime_error, naming the file, if it is unreadable or larger than `max_mib` MiB.

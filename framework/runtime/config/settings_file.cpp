@@ -177,8 +177,7 @@ class SettingsParser {
       if (at_escape(quote)) take_byte();
       value += take_byte();
     }
-    if (!take({&quote, 1}))
-      fail(std::string("the closing quote is missing; end the value with ") + quote);
+    if (!take({&quote, 1})) fail(std::string("the closing quote is missing; end the value with ") + quote);
     check_characters(value);
     return value;
   }

@@ -39,15 +39,16 @@ class NatsLogin : public JetStream {
 };
 
 TEST_F(NatsLogin, UrlsAreDecodedOrRejectedWithoutBeingQuoted) {
+  EXPECT_EQ(parse_server_urls(
+                " TLS://a%40:p@:%2c%4z%4@one:1/x ,,\n, two,nats+tls://token%41@[::1],tcp://localhost:65535,[::1]:7"),
+            (std::vector<ServerUrl>{{true, "a@", "p@:,%4z%4", "one:1"},
+                                    {false, "", "", "two:4222"},
+                                    {true, "tokenA", "", "[::1]:4222"},
+                                    {false, "", "", "localhost:65535"},
+                                    {false, "", "", "[::1]:7"}}));
   EXPECT_EQ(
-      parse_server_urls(" TLS://a%40:p@:%2c%4z%4@one:1/x ,,\n, two,nats+tls://token%41@[::1],tcp://localhost:65535,[::1]:7"),
-      (std::vector<ServerUrl>{{true, "a@", "p@:,%4z%4", "one:1"},
-                              {false, "", "", "two:4222"},
-                              {true, "tokenA", "", "[::1]:4222"},
-                              {false, "", "", "localhost:65535"},
-                              {false, "", "", "[::1]:7"}}));
-  EXPECT_EQ(parse_server_urls("nats://a:12/b#c?d e@one,nats://to/ken@[fe80::1%eth0]"),
-            (std::vector<ServerUrl>{{false, "a", "12/b#c?d e", "one:4222"}, {false, "to/ken", "", "[fe80::1%eth0]:4222"}}));
+      parse_server_urls("nats://a:12/b#c?d e@one,nats://to/ken@[fe80::1%eth0]"),
+      (std::vector<ServerUrl>{{false, "a", "12/b#c?d e", "one:4222"}, {false, "to/ken", "", "[fe80::1%eth0]:4222"}}));
   for (const auto* port : {"a:0", "a:65536", "a:1x", "nats://a:secret", "nats://:1", "nats://a b"})
     EXPECT_THAT(FAILURE_IN(parse_server_urls(port)),
                 StartsWith("stop configuration: setting nats-url has an invalid host or port;"));

@@ -10,9 +10,9 @@ using namespace std::string_literals;
 using TextFile = InputFiles;
 
 TEST_F(TextFile, GivesTheSameTextHoweverAnEditorHasSavedIt) {
-  for (const auto& bytes : {"ä😀\nb\n"s, "\ufeffä😀\r\nb\r\n"s, "ä😀\rb\r"s,
-                            "\xFF\xFE\xE4\0\x3D\xD8\0\xDE\r\0\n\0b\0\r\0\n\0"s,
-                            "\xFE\xFF\0\xE4\xD8\x3D\xDE\0\0\n\0b\0\n"s}) {
+  for (const auto& bytes :
+       {"ä😀\nb\n"s, "\ufeffä😀\r\nb\r\n"s, "ä😀\rb\r"s, "\xFF\xFE\xE4\0\x3D\xD8\0\xDE\r\0\n\0b\0\r\0\n\0"s,
+        "\xFE\xFF\0\xE4\xD8\x3D\xDE\0\0\n\0b\0\n"s}) {
     EXPECT_EQ(read_text_file(write("file", bytes), 1), "ä😀\nb\n");
     EXPECT_EQ(read_secret_file("--password-file", at("file")), "ä😀");
   }

@@ -19,9 +19,8 @@ nlohmann::ordered_json dev_services(const std::string& file) {
 http::Response send_command(const std::string& file, const http::Request& request) try {
   auto service = dev_services(file)[request.asked("participant")];
   const auto path = request.asked("path");
-  const auto url = service["openapi"]["paths"][path].contains("post")
-                       ? Url::parse_http(service.value("url", "") + path)
-                       : std::nullopt;
+  const auto url = service["openapi"]["paths"][path].contains("post") ? Url::parse_http(service.value("url", "") + path)
+                                                                      : std::nullopt;
   if (!url || !url->is_loopback()) return http::problem(404, "No such command", "reload the page");
   const auto key = request.header("idempotency-key");
   auto reply = http::HttpClient().send_or_throw(
