@@ -29,6 +29,7 @@ class BufFileReader {
     } catch (const YAML::Exception& error) {
       auto cause = "invalid YAML: " + error.msg;
       if (text.find("\n\t") != std::string::npos) cause += " (the file is indented with tabs)";
+      if (text.find("\u00a0") != std::string::npos) cause += " (the file contains a no-break space)";
       fail(error.mark, cause);
     }
   }
