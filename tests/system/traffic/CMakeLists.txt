@@ -3,5 +3,5 @@ quadrille_contract(meters_contract
 quadrille_merge_messages(meters_contract)
 quadrille_program(meters SOURCES meters_main.cpp DEPS meters_contract quadrille::framework)
 quadrille_tests(traffic_tests IN traffic_test
-  SOURCES limits_test.cpp stream_reset_test.cpp
-  DEPS meters_contract quadrille::core quadrille::dev nlohmann_json::nlohmann_json QuadrilleDep::nats QuadrilleDep::pqxx)
+  SOURCES followed_reset_test.cpp limits_test.cpp stream_reset_test.cpp
+  DEPS meters_contract quadrille::core quadrille::dev quadrille::jetstream nlohmann_json::nlohmann_json QuadrilleDep::nats QuadrilleDep::pqxx)
