@@ -35,9 +35,7 @@ class Leases {
     std::size_t crashed = 0;  ///< within crash_window
   };
   static constexpr std::chrono::minutes crash_window{10};
-  /// In the owner name of an instance whose orderly stop removes its lease. Earlier releases let it expire.
-  static constexpr const char* reports_its_stop = "+s";
-  /// Counts the leases `instance/OWNER`.
+  /// Counts the leases `instance/OWNER`. An orderly stop removes that lease, so an expired one stands for a crash.
   [[nodiscard]] virtual Instances instances() { return {held("instance/")}; }
   /// True when all leases are still at their epoch; then nobody can take one over before this transaction ends.
   [[nodiscard]] virtual bool verify(std::span<const Lease> leases, std::string_view owner) = 0;

@@ -74,8 +74,7 @@ struct WaitingMessage {
   StreamName stream;  ///< of the event; empty when the headers could not be read
   std::uint64_t version = 0;
   Waiting state = Waiting::retry;
-  /// For people. Instances of 0.5.0 read its first words, so those stay as migration 0033 lists them.
-  std::string reason;
+  std::string reason;  ///< for people; no code decides by it
   std::uint32_t attempts = 0;
   TimePoint due_at{};
   ReasonClass reason_class = ReasonClass::technical;

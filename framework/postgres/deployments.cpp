@@ -1,6 +1,7 @@
 #include "postgres/deployments.hpp"
 
 #include "postgres/array_text.hpp"
+#include "postgres/needed_migration.hpp"
 
 namespace quadrille::postgres {
 namespace {
@@ -13,10 +14,12 @@ constexpr Statement note_made{"record when consumers were created",
 constexpr Statement read_made{"read when consumers were created",
                               "SELECT durable, made FROM quadrille.beginnings WHERE durable = ANY ($1::text[])"};
 
+// The default of `needed_migration` raises an error, which stops a program of 0.7.0 or earlier.
 constexpr Statement note_running{
     "record a running version",
-    "INSERT INTO quadrille.versions (consumer, fingerprint, types) VALUES ($1, $2, $3::text[]) ON CONFLICT (consumer, "
-    "fingerprint) DO UPDATE SET types = excluded.types, noted_at = now()"};
+    "INSERT INTO quadrille.versions (consumer, fingerprint, types, needed_migration) VALUES ($1, $2, $3::text[], $4) "
+    "ON CONFLICT (consumer, fingerprint) DO UPDATE SET types = excluded.types, noted_at = now(), "
+    "needed_migration = excluded.needed_migration"};
 
 constexpr Statement find_newer{
     "find subscriptions of newer versions",
@@ -58,7 +61,7 @@ std::map<std::string, std::string> PostgresDeployments::note_durables(const std:
 
 void PostgresDeployments::note_version(std::string_view consumer, std::string_view fingerprint,
                                        std::span<const std::string> types) {
-  session_.run(note_running, {std::string(consumer), std::string(fingerprint), array_of(types)});
+  session_.run(note_running, {std::string(consumer), std::string(fingerprint), array_of(types), std::string(needed_migration)});
 }
 
 std::set<std::string> PostgresDeployments::newer_types(std::string_view consumer, std::string_view fingerprint) {

@@ -27,8 +27,8 @@ constexpr Statement forget_attempts{"delete attempts that were never resumed",
                                     DELETE_IN_PIECES("attempts", "expires_at < now() - interval '8 days'")};
 constexpr Statement forget_left{"delete messages kept for a newer version",
                                 DELETE_IN_PIECES("waiting",
-                                                 "left_type <> '' AND item = '' AND NOT stuck AND "
-                                                 "since < now() - make_interval(days => $1::integer)")};
+                                                 "left_type <> '' AND kind NOT IN ('item', 'aside', 'follower') AND "
+                                                 "NOT stuck AND since < now() - make_interval(days => $1::integer)")};
 // An operator needs the request of an unknown or abandoned call.
 constexpr Statement erase_expired_calls{
     "erase expired calls",

@@ -45,8 +45,8 @@ constexpr Statement count_held{
 constexpr Statement count_instances{
     "count instances",
     "SELECT count(*) FILTER (WHERE expires_at > clock_timestamp()), "
-    "count(*) FILTER (WHERE expires_at <= clock_timestamp() AND strpos(owner, $1) > 0) FROM quadrille.leases "
-    "WHERE starts_with(name, 'instance/') AND expires_at > now() - $2::bigint * interval '1 minute'"};
+    "count(*) FILTER (WHERE expires_at <= clock_timestamp()) FROM quadrille.leases "
+    "WHERE starts_with(name, 'instance/') AND expires_at > now() - $1::bigint * interval '1 minute'"};
 
 // Sorted as they are given back, or the two could deadlock.
 constexpr Statement verify_leases{
@@ -91,7 +91,7 @@ std::size_t PostgresLeases::held(std::string_view prefix) {
 }
 
 Leases::Instances PostgresLeases::instances() {
-  const auto rows = session_.run(count_instances, {std::string(reports_its_stop), std::to_string(crash_window.count())});
+  const auto rows = session_.run(count_instances, {std::to_string(crash_window.count())});
   return {rows.count(0, 0), rows.count(0, 1)};
 }
 

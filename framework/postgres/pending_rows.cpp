@@ -1,7 +1,6 @@
 #include "postgres/pending_rows.hpp"
 
 #include "postgres/array_text.hpp"
-#include "postgres/compat/older_pending.hpp"
 
 #include <algorithm>
 #include <array>
@@ -28,23 +27,22 @@ constexpr const char* select_pending = R"(
 
 // A duplicate of a stuck message that the inbox has forgotten must not take its place.
 constexpr Statement put_pending{"store pending messages", R"(
-  INSERT INTO quadrille.waiting AS w (consumer, revision, due_at, first_failed_at, since,
-    message_id, category, key, version, left_category, left_key, left_version, left_type, item, state, reason, attempts,
+  INSERT INTO quadrille.waiting AS w (consumer, due_at, first_failed_at,
+    message_id, category, key, version, left_category, left_key, left_version, left_type, state, reason, attempts,
     reason_class, step, stuck, sequence, subject, headers, payload,
     kind, saga_id, aggregate, fan_out, item_number, waits_for, awaited, needs_settlement)
-  SELECT $1, 1, to_timestamp(due / 1000000.0), to_timestamp(failed / 1000000.0),
-    CASE WHEN kind IN ('item', 'aside', 'follower') THEN 'infinity' ELSE now() END,
-    message_id, category, key, version, left_category, left_key, left_version, left_type, item, state, reason, attempts,
+  SELECT $1, to_timestamp(due / 1000000.0), to_timestamp(failed / 1000000.0),
+    message_id, category, key, version, left_category, left_key, left_version, left_type, state, reason, attempts,
     reason_class, step, stuck, sequence, subject, headers, payload,
     kind, saga_id, aggregate, fan_out, item_number, waits_for, awaited, needs_settlement
   FROM unnest($2::bigint[], $3::bigint[], $4::text[], $5::text[], $6::text[], $7::bigint[], $8::text[], $9::text[],
-    $10::bigint[], $11::text[], $12::text[], $13::smallint[], $14::text[], $15::integer[], $16::smallint[], $17::text[],
-    $18::boolean[], $19::bigint[], $20::bytea[], $21::bytea[], $22::bytea[], $23::text[], $24::text[], $25::text[],
-    $26::text[], $27::bigint[], $28::text[], $29::text[], $30::boolean[]) AS given (due, failed,
-    message_id, category, key, version, left_category, left_key, left_version, left_type, item, state, reason, attempts,
+    $10::bigint[], $11::text[], $12::smallint[], $13::text[], $14::integer[], $15::smallint[], $16::text[],
+    $17::boolean[], $18::bigint[], $19::bytea[], $20::bytea[], $21::bytea[], $22::text[], $23::text[], $24::text[],
+    $25::text[], $26::bigint[], $27::text[], $28::text[], $29::boolean[]) AS given (due, failed,
+    message_id, category, key, version, left_category, left_key, left_version, left_type, state, reason, attempts,
     reason_class, step, stuck, sequence, subject, headers, payload,
     kind, saga_id, aggregate, fan_out, item_number, waits_for, awaited, needs_settlement)
-  ON CONFLICT (consumer, message_id) DO UPDATE SET revision = w.revision + 1, state = excluded.state,
+  ON CONFLICT (consumer, message_id) DO UPDATE SET state = excluded.state,
     reason = excluded.reason, attempts = excluded.attempts, due_at = excluded.due_at, step = excluded.step,
     reason_class = excluded.reason_class, stuck = excluded.stuck, first_failed_at = excluded.first_failed_at,
     headers = excluded.headers, payload = excluded.payload, saga_id = excluded.saga_id, aggregate = excluded.aggregate,
@@ -127,20 +125,19 @@ std::map<PendingName, std::optional<WaitingMessage>> to_pending(const Rows& rows
 }
 
 void store_pending(Session& session, std::string_view consumer, std::span<const WaitingMessage> messages) {
-  std::array<ArrayText, 29> columns;
+  std::array<ArrayText, 28> columns;
   for (const auto& message : messages) {
     std::size_t next = 0;
     const auto add = [&](const auto&... values) { (columns.at(next++).add(values), ...); };
     const auto number = [](auto value) { return static_cast<std::int64_t>(value); };
     const auto& [category, key] = message.stream;
-    const auto older = older_columns(message);
     add(message.due_at.time_since_epoch().count(), message.first_failed_at.time_since_epoch().count(),
         message.message_id);
     if (message.left_type.empty())
       add(category, key, number(message.version), "", "", number(0));
     else
-      add("", older.key, number(0), category, key, number(message.version));
-    add(message.left_type, older.item, number(message.state), message.reason, number(message.attempts));
+      add("", "", number(0), category, key, number(message.version));
+    add(message.left_type, number(message.state), message.reason, number(message.attempts));
     add(number(message.reason_class), message.step, number(message.stuck), number(message.sequence));
     columns.at(next++).add_bytes(message.message.subject);
     columns.at(next++).add_bytes(headers_to_bytes(message.message.headers));

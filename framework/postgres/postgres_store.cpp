@@ -15,6 +15,7 @@
 #include "postgres/event_log.hpp"
 #include "postgres/housekeeping.hpp"
 #include "postgres/inbox.hpp"
+#include "postgres/needed_migration.hpp"
 #include "postgres/pending_messages.hpp"
 #include "postgres/plain_statements.hpp"
 #include "postgres/pool.hpp"
@@ -32,9 +33,6 @@
 
 namespace quadrille::postgres {
 namespace {
-
-/// The newest migration of framework/ this program relies on.
-constexpr const char* needed_migration = "framework/0039_one_kind_of_call.sql";
 
 constexpr Statement find_migration{"check the schema", "SELECT count(*) FROM quadrille.migrations WHERE name = $1"};
 constexpr Statement tell_time{"read the database time",

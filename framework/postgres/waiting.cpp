@@ -35,7 +35,7 @@ constexpr Statement wake_after_item{"unblock the message after a fan-out item", 
 
 constexpr Statement wake_awaited{"wake the notices whose wait has opened", R"(
   UPDATE quadrille.waiting SET due_at = first_failed_at, reason = 'waits for its turn', waits_for = 'turn',
-    aggregate = $4, revision = revision + 1
+    aggregate = $4
   WHERE consumer || '' = $1 AND category = $2 AND key = $3 AND attempts = 0 AND NOT stuck)"};
 
 // The recursion finds the distinct steps in the index, so the backlog of one step is not read to reach another.
@@ -78,10 +78,10 @@ constexpr const char* due_retries = R"(
           AND p.left_category = w.category AND p.left_key = w.key AND p.left_version < w.version OFFSET 0)))
   ORDER BY w.due_at AT TIME ZONE 'UTC' LIMIT $3::bigint / 2 FOR UPDATE OF w SKIP LOCKED)";
 
-// The index has these two kinds under an empty `item`. The last condition is PassedMessage::holds_up().
+// The index waiting_left_types has only these two kinds. The last condition is PassedMessage::holds_up().
 constexpr const char* kept_messages_and_followers = R"(
   SELECT * FROM quadrille.waiting w
-  WHERE w.consumer || '' = $1 AND w.left_type <> '' AND w.item = '' AND w.left_type = ANY ($4::text[])
+  WHERE w.consumer || '' = $1 AND w.left_type <> '' AND w.kind NOT IN ('item', 'aside') AND w.left_type = ANY ($4::text[])
     AND (w.state = )" STATE_PARKED R"() IS FALSE AND w.step <> ALL ($5::text[]) AND (w.kind <> 'follower' OR w.step <> ALL ($7::text[]))
     AND ((w.attempts = 0 AND w.kind <> 'follower') OR w.due_at <= to_timestamp($2::bigint / 1000000.0))
     AND w.message_id NOT IN (SELECT unnest($6::text[]))

@@ -4,7 +4,7 @@ quadrille_tests(quick_adapter_tests IN ports_test
   SOURCES jetstream/config_test.cpp jetstream/jetstream_nats_test.cpp jetstream/lagging_replica_nats_test.cpp
           jetstream/login_nats_test.cpp jetstream/stream_changes_nats_test.cpp jetstream/stream_reading_nats_test.cpp
           jetstream/topology_nats_test.cpp jetstream/wire_test.cpp
-          postgres/append_order_pg_test.cpp postgres/connections_pg_test.cpp postgres/older_pending_pg_test.cpp
+          postgres/append_order_pg_test.cpp postgres/connections_pg_test.cpp postgres/stored_rows_pg_test.cpp
           postgres/parameters_pg_test.cpp postgres/pipeline_pg_test.cpp postgres/postgres_pg_test.cpp
           postgres/step_sql_pg_test.cpp postgres/translate_test.cpp postgres/call_starts_pg_test.cpp
           postgres/outlook_pg_test.cpp

@@ -30,16 +30,6 @@ void StreamRepair::run(const Observation& seen, const std::stop_token& stopping)
   const auto layout =
       Layout::from_text(query_text(store, "SELECT layout FROM quadrille.checkpoints ORDER BY taken_at DESC LIMIT 1"));
   const bool shrunk = layout.streams > context_.topology.layout.streams;
-  if (layout == initial_layout && context_.topology.layout.streams > 1) {
-    // The tool of an earlier release does not wait for the consumers of a single partition, and leaves them behind.
-    auto before = context_.topology;
-    before.layout = {};
-    std::erase_if(before.consumers, [](const auto& consumer) { return partition_of_consumer(consumer.name) > 0; });
-    for (const auto& left : context_.admin.consumers(before, before.stream))
-      if (left.exists)
-        raise_alarm("consumer " + left.spec.name +
-                    " is obsolete but still exists on stream EVT, and may have unhandled messages");
-  }
   const bool lost = shrunk || confirm_loss(seen, base);
   if (lost) {
     base = shrunk ? Checkpoint{} : surviving_checkpoint(stream);

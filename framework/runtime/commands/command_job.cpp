@@ -135,13 +135,11 @@ void CommandJob::request(RowRequest& rows) {
   rows.requests.push_back(name_);
   const bool joins_saga = !step_.declared->continues.empty() && !about.aggregates.empty();
   if (joins_saga && result.decision() == nullptr) rows.whole_streams.insert(context_.part.stream_of(about.key));
-  if (!request_.legacy_key.empty()) rows.requests.push_back({name_.scope, request_.legacy_key});
 }
 
 bool CommandJob::admit(JobRows& rows) {
-  // A command that has run gets its stored response. An earlier release has stored a quoted key with its quotes.
-  auto known = rows.responses.find({name_.scope, request_.legacy_key});
-  if (known == rows.responses.end()) known = rows.responses.find(name_);
+  // A command that has run gets its stored response.
+  const auto known = rows.responses.find(name_);
   is_replayed_ = known != rows.responses.end();
   if (is_replayed_) {
     stored_ = known->second;

@@ -27,8 +27,7 @@ std::string unquote_idempotency_key(const std::string& value) {
     if (value[at] == '"') {
       if (value[at + 1] == ',') return "";  // a list, or the header was sent twice
       const bool ends = at + 1 == value.size() || value[at + 1] == ';';
-      // Content that is itself quoted would collide with the legacy form of another key.
-      return ends && !key.starts_with('"') ? key : value;
+      return ends ? key : value;
     }
     if (value[at] == '\\') {
       ++at;
@@ -102,8 +101,7 @@ std::chrono::seconds preferred_wait(std::string_view header) {
 std::variant<CommandRequest, http::Response> parse_command_request(const Edge::CommandRoute& route,
                                                                    const http::Request& request, const Callers& callers,
                                                                    google::protobuf::Message& command) {
-  const auto sent_key = request.header("idempotency-key");
-  const auto key = unquote_idempotency_key(sent_key);
+  const auto key = unquote_idempotency_key(request.header("idempotency-key"));
   if (!is_short_ascii(key))
     return http::problem(
         400, "Idempotency-Key header missing or malformed",
@@ -120,7 +118,6 @@ std::variant<CommandRequest, http::Response> parse_command_request(const Edge::C
     return http::problem(400, "The body is not a valid " + std::string(command.GetDescriptor()->name()), *error);
   auto if_match = request.headers.contains("if-match") ? std::optional(request.header("if-match")) : std::nullopt;
   return CommandRequest{.idempotency_key = scope + key,
-                        .legacy_key = sent_key != key && is_short_ascii(sent_key) ? scope + sent_key : "",
                         .hash = sha256(route.path + "\n" + deterministic_bytes(command)),
                         .trace_context = telemetry::sampler().next(
                             join_trace_context(request.header("traceparent"), request.header("tracestate"))),

@@ -14,7 +14,6 @@ namespace quadrille::runtime {
 /// The metadata of a valid command request.
 struct CommandRequest {
   std::string idempotency_key;  ///< without quotes, prefixed with the caller if callers are identified
-  std::string legacy_key;       ///< the key with its quotes, as release 0.1.0 stored it; empty for an unquoted key
   std::string hash;             ///< of route and command, independent of the JSON spelling
   std::string trace_context;
   bool webhook = false;

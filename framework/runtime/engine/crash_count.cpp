@@ -8,8 +8,7 @@ namespace quadrille::runtime {
 
 CrashCount CrashCount::of(const KeyLocks::Attempt& attempt) {
   if (attempt.starts == 0) return {};
-  const auto earlier = std::min(attempt.crashes, attempt.starts - 1);  // an older release does not reset `crashes`
-  CrashCount count{earlier, attempt.starts - 1 - earlier};
+  CrashCount count{attempt.crashes, attempt.starts - 1 - attempt.crashes};
   if (attempt.blame == KeyLocks::Blame::own)
     ++count.own;
   else if (attempt.blame != KeyLocks::Blame::other && !attempt.owner_is_alive)

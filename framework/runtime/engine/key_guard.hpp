@@ -20,9 +20,6 @@ class Orphans {
   Recent<std::string, Instant> seen_{10'000};
 };
 
-/// Ends the lease owner name of an instance that keeps call records.
-inline constexpr const char* keeps_call_records = "+c";
-
 /// The attempt of code that runs without one on its keys, as after its timeout. It holds up only its own job.
 [[nodiscard]] KeyLocks::Attempt counting_attempt(const Job& job, const std::string& owner);
 

@@ -11,7 +11,7 @@ namespace {
 
 /// Unique to this process: a restarted instance of the same name must not share an epoch with a frozen one.
 std::string lease_owner(const std::string& instance) {
-  return instance + "/" + new_uuid().substr(0, 8) + Leases::reports_its_stop + keeps_call_records;
+  return instance + "/" + new_uuid().substr(0, 8);
 }
 
 std::vector<std::string> lane_leases(const Layout& layout) {

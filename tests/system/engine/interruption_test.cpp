@@ -76,8 +76,8 @@ TEST_F(Interruption, StepMakesNoCallOnceAnotherInstanceHasItsKey) {
   start();
   order(1, "Charge:note Charge:wait Charge:linger Charge:call");
   ASSERT_TRUE(called(1) && eventually([&] { return metric("steps_running", "Charge") == 1; }));
-  sql("INSERT INTO quadrille.leases VALUES ('instance/other+c', 'other+c', 1, now() + interval '1 hour'); "
-      "UPDATE quadrille.attempts SET owner = 'other+c'");
+  sql("INSERT INTO quadrille.leases VALUES ('instance/other', 'other', 1, now() + interval '1 hour'); "
+      "UPDATE quadrille.attempts SET owner = 'other'");
   release();
   ASSERT_TRUE(eventually([&] { return metric("steps_running", "Charge") == 0; }));
   EXPECT_EQ(count("calls"), 0);

@@ -35,7 +35,7 @@ TEST_F(FanOutItems, CallAtOnceAndHoldBackTheRestOfTheirStream) {
   send("Withdraw", "a");
   ASSERT_TRUE(eventually([&] { return distinct_calls() == 150 && count("waiting") == 151; }));
   EXPECT_EQ(history("a"), "");
-  EXPECT_EQ(count("waiting WHERE item <> '' AND since < now()"), 0) << "an earlier release would delete them";
+  EXPECT_EQ(count("waiting WHERE kind = 'item'"), 150);
   release();
   ASSERT_TRUE(recorded(151));
   EXPECT_EQ(sql("SELECT type FROM quadrille.events ORDER BY position DESC LIMIT 1"), "tickets.Refunded");
@@ -110,8 +110,8 @@ TEST_F(FanOutItems, MessagesThatWaitForARunningCallHoldUpNoOtherSaga) {
   for (const auto& seat : {calling, calling, std::string("other")}) split("a", {seat});
   ASSERT_TRUE(eventually([&] { return history("other") == "Seated"; }));
   EXPECT_EQ(history(calling), "");
-  EXPECT_EQ(count("waiting WHERE item <> ''"), 1) << "an earlier release runs items in any order";
-  EXPECT_EQ(count("waiting WHERE since = 'infinity'"), 2) << "an earlier release would delete the others";
+  EXPECT_EQ(count("waiting WHERE kind = 'follower'"), 1) << "the second item of a key follows the first";
+  EXPECT_EQ(count("waiting WHERE kind IN ('item', 'aside')"), 1);
   release();
   ASSERT_TRUE(recorded(4));
   auto sent = ids("id", "key = 'a'", "desk");

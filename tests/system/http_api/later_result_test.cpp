@@ -102,8 +102,9 @@ TEST_F(LaterResults, TimerWaitsForANoticeThatADeadInstanceHasClaimed) {
   book("1");
   notify("1", "paid");
   stop();
-  as_owner(std::string("UPDATE quadrille.waiting SET attempts = 0, due_at = now() + interval '3 s', reason = '") +
-           quadrille::runtime::notice_is_due + "'; UPDATE quadrille.deadlines SET due_at = now()");
+  as_owner(
+      "UPDATE quadrille.waiting SET attempts = 0, due_at = now() + interval '3 s', waits_for = 'turn'; "
+      "UPDATE quadrille.deadlines SET due_at = now()");
   garage_.rejects_notices = false;
   start(garage_);
   EXPECT_TRUE(records("1", "Charged"));

@@ -210,7 +210,7 @@ TEST_F(Notices, FailingStepIsRetriedThenParkedWithoutPersonalData) {
 TEST_F(Notices, FullStorageRefusesNoticesUntilThereIsRoom) {
   as_owner(
       "INSERT INTO quadrille.waiting (consumer, message_id, category, key, version, state, reason, attempts, due_at, "
-      "subject, headers, payload) SELECT 'sales/notices', n, '', '', 0, 4, '', 1, now(), '', '', '' "
+      "subject, headers, payload, kind) SELECT 'sales/notices', n, '', '', 0, 4, '', 1, now(), '', '', '', 'notice' "
       "FROM generate_series(1, " +
       std::to_string(quadrille::runtime::NoticeHealth::max_stored) + ") AS n");
   start();

@@ -197,9 +197,9 @@ TEST_F(ControlPlane, FindsWhatIsStuckAndMendsItWithoutAnyDatabase) {
 TEST_F(ControlPlane, ListsParkedMessagesToTheirEnd) {
   in_payments_database(
       "INSERT INTO quadrille.waiting (consumer, message_id, category, key, version, state, reason, attempts, due_at, "
-      "subject, headers, payload, stuck, first_failed_at) SELECT CASE WHEN n % 3 = 0 THEN 'payment/exports' ELSE "
+      "subject, headers, payload, stuck, first_failed_at, kind) SELECT CASE WHEN n % 3 = 0 THEN 'payment/exports' ELSE "
       "'payment' END, 'm' || n, '', '', 0, 4, 'no', 1, now(), '', '', '', true, now() + n / 700 * interval "
-      "'1 microsecond' FROM generate_series(1, 2100) AS n");
+      "'1 microsecond', CASE WHEN n % 3 = 0 THEN 'copy' ELSE 'event' END FROM generate_series(1, 2100) AS n");
   const auto messages = listed();
   std::set<std::string> ids;
   for (const auto& message : messages) ids.insert(message.at("message_id").get<std::string>());

@@ -321,16 +321,6 @@ TEST_F(EventRetention, RunsAParkedEventThatIsOlderThanTheLastExpiry) {
   EXPECT_TRUE(has("depot", "events WHERE type = 'post.Packed'", 2));
 }
 
-TEST_F(EventRetention, RefusesLikeErasureWhileAnInstanceOfAnOlderReleaseRuns) {
-  sql("INSERT INTO quadrille.leases VALUES ('instance/old/1a2b3c4d', 'old/1a2b3c4d', 1, now() + interval '1 hour')",
-      "depot");
-  const auto erasing = on_deployment({"erase"}, {"--reference", "customer_id=c-1", "--apply", "--why", "request 4711"});
-  for (const auto& arguments : {expiring(), erasing})
-    EXPECT_THAT(output_of(2, arguments), HasSubstr("instance old of depot"));
-  sql("UPDATE quadrille.leases SET expires_at = now() WHERE owner = 'old/1a2b3c4d'", "depot");
-  output_of(0, expiring());
-}
-
 TEST_F(EventRetention, KeepsAggregatesThatOutliveTheirSagas) {
   ASSERT_EQ(command("Rate", {{"order_id", "without a saga"}}), 201);
   place("idle");

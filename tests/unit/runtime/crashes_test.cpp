@@ -17,7 +17,7 @@ class Crashes : public EngineBench {
   /// The attempt of an instance that has died, unless it names another owner.
   void leave(KeyLocks::Attempt left) {
     if (left.job.empty()) left.job = "job-" + left.key;
-    if (left.owner.empty()) left.owner = "dead+c";
+    if (left.owner.empty()) left.owner = "dead";
     left.expires_at = clock_.now() + 1h;
     commit([&](Transaction& other) {
       static_cast<void>(other.leases().acquire(Texts{"instance/alive"}, "alive", 1h));
@@ -53,7 +53,7 @@ TEST_F(Crashes, AnInterruptedJobWaitsLongerTheMoreLikelyItIsTheCause) {
 
   leave({.key = "d", .starts = 1, .restart_at = clock_.now() + 2s});
   EXPECT_EQ(seconds_until_run(job("d")), 2);
-  EXPECT_THAT(store_.take_trace(), ::testing::StartsWith("share:dead+c"));
+  EXPECT_THAT(store_.take_trace(), ::testing::StartsWith("share:dead"));
   EXPECT_EQ(logged("it is delayed"), 0);
   leave({.key = "e", .starts = 2, .blame = Blame::shared, .restart_at = clock_.now() + 4s});
   EXPECT_EQ(seconds_until_run(job("e")), 4);
@@ -120,7 +120,7 @@ TEST_F(Crashes, UpcastersOfARedeliveryRunUnderAnAttemptThatCountsEarlierCrashes)
   const auto message = delivery(retired("a"), runtime::MessageJob::Past::suspect);
   memory_.on_moment({});
   EXPECT_EQ(starts, (std::vector<std::uint32_t>{5, 0}));
-  EXPECT_EQ(store_.take_trace(), "share:dead+c");
+  EXPECT_EQ(store_.take_trace(), "share:dead");
   run({message});
 
   redeliver("b");

@@ -106,22 +106,23 @@ TEST_F(Submits, AnIdempotencyKeyMayBeAQuotedString) {
     const auto parsed = runtime::parse_command_request(route, {.headers = {{"idempotency-key", header}}, .body = "{}"},
                                                        runtime::Callers(edge, ""), body);
     const auto* request = std::get_if<runtime::CommandRequest>(&parsed);
-    return request == nullptr ? Texts() : Texts{request->idempotency_key, request->legacy_key};
+    return request == nullptr ? Texts() : Texts{request->idempotency_key};
   };
   for (const std::string header : {R"("a\"b\\")", R"("a\"b\\";p=1)"})
-    EXPECT_EQ(keys_of(header), (Texts{R"(a"b\)", header}));
-  for (const std::string header : {"a", R"("a)", R"("a"b)", R"("a\b")", R"("\"a\"")"})
-    EXPECT_EQ(keys_of(header), (Texts{header, ""}));
+    EXPECT_EQ(keys_of(header), Texts{R"(a"b\)"});
+  for (const std::string header : {"a", R"("a)", R"("a"b)", R"("a\b")"})
+    EXPECT_EQ(keys_of(header), Texts{header});
+  EXPECT_EQ(keys_of(R"("\"a\"")"), Texts{R"("a")"});
   for (const std::string header : {R"("")", R"("a","b")"}) EXPECT_EQ(keys_of(header), Texts()) << header;
   const std::string longest(255, 'k');
-  EXPECT_EQ(keys_of('"' + longest + '"'), (Texts{longest, ""}));
+  EXPECT_EQ(keys_of('"' + longest + '"'), Texts{longest});
 
   const auto send = [this](const runtime::CommandRequest& request) {
     return runner_.run(part_->step("Open"), command("a"), request);
   };
   EXPECT_EQ(send({.idempotency_key = "gone", .is_abandoned = [] { return true; }}).status, 503);
-  EXPECT_EQ(send({.idempotency_key = R"("k")"}).status, 201);
-  EXPECT_TRUE(send({.idempotency_key = "k", .legacy_key = R"("k")"}).headers.contains("Idempotency-Replayed"));
+  EXPECT_EQ(send({.idempotency_key = "k"}).status, 201);
+  EXPECT_TRUE(send({.idempotency_key = "k"}).headers.contains("Idempotency-Replayed"));
   EXPECT_EQ(recorded(), Texts{"Opened"});
 }
 

@@ -116,9 +116,9 @@ class Repartition : StreamRequests {
   void divide_single_partition() const {
     const auto& stream = wanted_.stream;
     std::vector<json> undivided;
-    std::map<std::string, json> policies;
+    std::set<std::string> existing;
     for (const auto& info : consumers_of(stream)) {
-      policies[info["name"]] = info["config"]["deliver_policy"];
+      existing.insert(info.value("name", ""));
       if (info["config"].value("filter_subject", "").starts_with("evt.*")) undivided.push_back(info);
     }
     const bool is_single = Layout::from_text(config_of(stream).value("description", "")) == initial_layout;
@@ -137,10 +137,7 @@ class Repartition : StreamRequests {
     for (const auto& info : undivided)
       for (std::uint32_t lane = 1; lane < lane_count; ++lane) {
         const auto config = jetstream::divided_config(info, lane);
-        const auto name = config.value("durable_name", "");
-        // An earlier release creates such a consumer before it refuses to start. It lacks the events before that.
-        if (policies[name] == "new") call("CONSUMER.DELETE." + stream + "." + name);
-        if (policies[name] == "new" || policies[name].is_null()) put(config);
+        if (!existing.contains(config.value("durable_name", ""))) put(config);
       }
     if (is_single) update(stream, {{"description", Layout{}.text()}});
     for (const auto& info : undivided) try {

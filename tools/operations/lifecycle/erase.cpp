@@ -46,7 +46,6 @@ class EraseCommand {
     // A step may record a value once more, so rounds follow until one changes no event. The first round proves
     // nothing, because an interrupted command may have erased the events a moment ago.
     for (int round = 1;; ++round) {
-      recover::require_current_instances(deployment_);
       if (apply) recover::await_delivery(deployment_);
       const bool allowed = search(round == 1);
       if (apply && (allowed || round > 1)) store_decisions(allowed);

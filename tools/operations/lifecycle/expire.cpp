@@ -9,7 +9,6 @@
 #include "operations/lifecycle/verified_archive.hpp"
 #include "operations/recover/catch_up.hpp"
 #include "operations/recover/removal_lock.hpp"
-#include "operations/recover/running_steps.hpp"
 #include "postgres/array_text.hpp"
 #include "support/terminal/progress.hpp"
 
@@ -69,7 +68,6 @@ class Expiry {
   }
 
   void run() {
-    recover::require_current_instances(deployment_);
     check_streams();
     recover::require_no_losses(deployment_);
     if (apply_) begin();

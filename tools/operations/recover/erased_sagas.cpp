@@ -78,7 +78,6 @@ bool keep_erased_in_streams(const Deployment& deployment, const erasure::Decisio
   }
   deployment.print("stream: erasing them again");
   const RemovalLock lock(deployment);
-  require_current_instances(deployment);
   await_delivery(deployment);
   originals.await_steps();
   const bool is_clean = originals.review_copies();

@@ -2,12 +2,18 @@
 
 #include "core/key.hpp"
 #include "http/body.hpp"
-#include "operations/recover/compat/refusal_text.hpp"
 #include "quadrille/control/v1/history.pb.h"
+#include "runtime/calls/call_journal.hpp"
 #include "runtime/calls/step_calls.hpp"
 #include "runtime/engine/job.hpp"
 
 namespace quadrille::recover {
+namespace {
+
+/// Whether a step has failed because its provider refused a call. A recorded StepStuck tells that only in its text.
+bool names_refusal(const std::string& reason) { return reason.find(runtime::refused_call) != std::string::npos; }
+
+}  // namespace
 
 void end_restored_calls(const contract::Step& step, const Event& event, Transaction& transaction) {
   auto calls = transaction.calls().of_saga(event.saga_id, step.name, index_key(event.stream.key));
@@ -33,7 +39,6 @@ void end_restored_calls(const contract::Step& step, const Event& event, Transact
 
 std::vector<v1::ActTaken> retries_of_refused_calls(const std::string& participant, std::span<const Event> restored,
                                                    Transaction& transaction) {
-  using compat::names_refusal;
   std::set<std::string> refused;
   std::vector<v1::ActTaken> retries;
   for (const auto& event : restored) {

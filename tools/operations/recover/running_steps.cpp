@@ -3,7 +3,6 @@
 #include "operations/erasure/stored_rows.hpp"
 #include "operations/recover/catch_up.hpp"
 #include "postgres/array_text.hpp"
-#include "runtime/engine/key_guard.hpp"
 #include "runtime/steps/folded.hpp"
 
 #include <thread>
@@ -37,15 +36,6 @@ bool is_running(const Database& database) {
   return query_number(*database.store,
                       "SELECT count(*) FROM quadrille.leases WHERE starts_with(name, 'instance/') AND "
                       "expires_at > now()") > 0;
-}
-
-void require_current_instances(const Deployment& deployment) {
-  for (const auto& [name, database] : deployment.databases)
-    for (const auto& row :
-         query(*database.store, "SELECT owner FROM quadrille.leases WHERE expires_at > clock_timestamp()"))
-      if (const auto& owner = row[0]; !owner.ends_with(runtime::keeps_call_records))
-        throw Error(Disposition::stop, "instance " + owner.substr(0, owner.rfind('/')) + " of " + name +
-                                           " runs an earlier release of Quadrille; upgrade or stop it first");
 }
 
 void await_running_steps(const Deployment& deployment, const std::set<std::string>& keys, const Texts& event_ids) {

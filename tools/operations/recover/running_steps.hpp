@@ -6,10 +6,6 @@ namespace quadrille::recover {
 
 [[nodiscard]] bool is_running(const Database& database);
 
-/// Throws Error(stop) while an instance of an earlier release runs. It would repeat the outside call of a late
-/// duplicate, and keep erased values in the aggregates that it has in memory.
-void require_current_instances(const Deployment& deployment);
-
 /// A step that began before an erasure still has the values in its state or its message, and an instance keeps them in
 /// memory for a while. Waits for that time, and then until these keys and those of the events' steps were free once.
 void await_running_steps(const Deployment& deployment, const std::set<std::string>& keys, const Texts& event_ids);

@@ -1,0 +1,8 @@
+#pragma once
+
+namespace quadrille::postgres {
+
+/// The newest migration of framework/ that this program relies on.
+inline constexpr const char* needed_migration = "framework/0041_unquoted_keys.sql";
+
+}  // namespace quadrille::postgres
