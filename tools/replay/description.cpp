@@ -254,8 +254,6 @@ class SagaDescriber {
     if (participant == nullptr) return "the contract of " + run.participant + " is not known";
     if (participant->external) return run.participant + " does not run on Quadrille";
     if (!run.versions) return "no step record says which version of the aggregate the step saw";
-    if (std::ranges::count(options_.reruns, run.participant, &casefile::v1::Report::participant) > 0)
-      return "the program of " + run.participant + " is built with an older version of Quadrille; rebuild it";
     return "the recording does not contain it; compute it with --participant " + run.participant + "=PROGRAM";
   }
 

@@ -15,14 +15,6 @@ namespace {
 using control::v1::HistoryPage;
 using control::v1::StateQuery;
 
-std::string why_unanswered(const std::string& participant, const std::string& error) {
-  // These are the refusals of released versions.
-  if (error.find("unknown kind of history query") != std::string::npos ||
-      error.find("unknown request type") != std::string::npos)
-    return participant + " is built with an older version of Quadrille, which cannot report state; rebuild it";
-  return to_text(error);
-}
-
 HistoryPage states_of(const std::vector<StateQuery>& queries, const AskParticipant& ask) {
   constexpr std::chrono::seconds patience{20};
   const auto deadline = std::chrono::steady_clock::now() + patience;
@@ -39,7 +31,7 @@ HistoryPage states_of(const std::vector<StateQuery>& queries, const AskParticipa
         states.mutable_state()->MergeFrom(page.state());
         spans.DeleteSubrange(0, std::min(spans.size(), page.state_size()));
       } catch (const std::exception& error) {
-        failure = why_unanswered(query.participant(), error.what());
+        failure = to_text(error.what());
       }
     }
     for (const auto& span : spans) {

@@ -196,10 +196,10 @@ std::string to_json(const v1::Report& report) {
 
 v1::Report from_json(const std::string& line) {
   v1::Report report;
-  google::protobuf::util::JsonParseOptions options;
-  options.ignore_unknown_fields = true;  // the program may be newer than the tool
-  const auto status = google::protobuf::util::JsonStringToMessage(line, &report, options);
-  if (!status.ok()) throw std::runtime_error("invalid case report: " + std::string(status.message()));
+  const auto status = google::protobuf::util::JsonStringToMessage(line, &report);
+  if (!status.ok())
+    throw std::runtime_error("invalid case report; build the program with the release of this tool: " +
+                             std::string(status.message()));
   return report;
 }
 

@@ -47,7 +47,7 @@ class AsRecorded {
         case_(one),
         header_(one.header()),
         queue_(plan.items.begin(), plan.items.end()),
-        keeps_events_(one.header().keeps_events() || (one.header().for_test() && !one.header().takes_any_field())),
+        keeps_events_(one.header().keeps_events()),
         carried_(one, report_),
         moved_(plan, carried_) {}
 

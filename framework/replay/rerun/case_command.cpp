@@ -37,17 +37,6 @@ std::string class_of(const Participant& participant) {
   return name ? name.get() : "";
 }
 
-casefile::v1::Report for_older_tool(casefile::v1::Report report) {
-  const auto keep_up_to = [](google::protobuf::Message& message, int number) {
-    while (const auto* field = message.GetDescriptor()->FindFieldByNumber(++number))
-      message.GetReflection()->ClearField(&message, field);
-  };
-  keep_up_to(report, casefile::v1::Report::kServiceClassFieldNumber);
-  for (auto& run : *report.mutable_run()) keep_up_to(run, casefile::v1::Run::kEffectFieldNumber);
-  if (report.has_fuzz()) keep_up_to(*report.mutable_fuzz(), casefile::v1::Fuzz::kSmallestFieldNumber);
-  return report;
-}
-
 int run_file(const Options& options, const std::string& file, const Participant& participant, Rerunner& rerunner,
              std::ostream& output) {
   std::ifstream input(file, std::ios::binary);
@@ -61,7 +50,7 @@ int run_file(const Options& options, const std::string& file, const Participant&
     else
       for (auto& run : *report.mutable_run()) run.clear_effect();
     if (options.format == "json")
-      output << casefile::to_json(one->header().takes_any_field() ? report : for_older_tool(report)) << std::endl;
+      output << casefile::to_json(report) << std::endl;
     else
       output << casefile::as_text(report);
     exit_code = std::max(exit_code, casefile::exit_code_of(report));

@@ -44,8 +44,6 @@ casefile::v1::Report Rerunner::run(const casefile::v1::Case& given, const FuzzOp
   report.set_key(casefile::business_key(one));
   report.set_saga_id(one.header().saga_id());
   report.set_participant(part_.name());
-  report.set_reads_step_records(true);
-  report.set_varies_commands(!one.header().variation().command().empty());
   report.set_contract_package(watched_.contract().file()->package());
   for (const auto& step : part_.declared().steps) report.add_declared_step(step.name);
   report.set_fingerprint(part_.fingerprint());

@@ -266,9 +266,6 @@ TEST_F(DescribedStep, HasTheStateThatARerunComputes) {
   const auto report = quadrille::rerun::Rerunner(shipping_).run(one);
   ASSERT_EQ(report.state_size(), 1);
   EXPECT_EQ(step_of(one, {.personal = true, .reruns = {report}})["state"]["from_rerun"], true);
-  EXPECT_EQ(
-      step_of(one, {.personal = true, .reruns = {parsed<Report>("participant: 'shipping'")}})["state"]["unavailable"],
-      "the program of shipping is built with an older version of Quadrille; rebuild it");
 }
 
 TEST_F(DescribedStep, FollowsWhatAnOperatorDoesWithAStuckStep) {

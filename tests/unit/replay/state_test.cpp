@@ -157,9 +157,9 @@ TEST(RealState, IsCollectedPageByPageAndNamesAnOlderParticipant) {
               }),
               HasSubstr(R"({"path":"codes[2]","before":null,"after":"\"c\""})"));
   EXPECT_THAT(last_state([](const std::string&, const control::v1::HistoryQuery&) -> control::v1::HistoryPage {
-                throw Error(Disposition::retry, "unknown kind of history query");
+                throw Error(Disposition::retry, "no instance answers");
               }),
-              HasSubstr("shipping is built with an older version of Quadrille"));
+              HasSubstr("no instance answers"));
 }
 
 }  // namespace

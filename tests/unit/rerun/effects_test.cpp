@@ -128,9 +128,8 @@ TEST_F(RerunEffects, ANewCallGetsAnEmptyAnswerOnlyForATest) {
                            text = step.read("name", [] { return std::string("real"); });
                            return step.read("count", [] { return 7; }) == 0;
                          }});
+  EXPECT_TRUE(ship_.run(one).run().at(0).stopped());
   one.mutable_header()->set_for_test(true);
-  EXPECT_TRUE(ship_.run(one).run().at(0).stopped()) << "an older tool cannot tell a made-up answer";
-  one.mutable_header()->set_takes_any_field(true);
   EXPECT_EQ(
       outline(ship_.run(one)),
       "Ship different: Shipped -> Shipped | + outside(name) | + outside(count) | unchecked the answer to a new call; "

@@ -64,29 +64,31 @@ TEST_F(CaseCommand, ReportsEachCaseAndExitsWithTheWorstResult) {
     EXPECT_EQ(case_run({wrong}).exit_code, 2) << wrong;
 }
 
-TEST_F(CaseCommand, GivesAToolOnlyTheFieldsThatItAsksFor) {
+TEST_F(CaseCommand, ReportsTheClassAndTheEffectsOnlyForATest) {
   auto one = record_ship({give(1)}, {give(1), fail()});
   const auto reported = [&] {
     save({one});
     const auto report = quadrille::casefile::from_json(case_run({"--format=json"}).output);
     const auto& run = report.run().at(0);
-    return report.service_class() + "|" + std::to_string(run.effect_size()) + "|" + report.key() + "|" +
-           std::to_string(static_cast<int>(run.has_error_is_temporary()));
+    return report.service_class() + "|" + std::to_string(run.effect_size());
   };
-  EXPECT_EQ(reported(), "|0||0");
+  EXPECT_EQ(reported(), "|0");
   one.mutable_header()->set_for_test(true);
-  EXPECT_EQ(reported(), "bazaar::scripted::ScriptedShipping|1||0");
-  one.mutable_header()->set_takes_any_field(true);
-  EXPECT_EQ(reported(), "bazaar::scripted::ScriptedShipping|1|1|1");
+  EXPECT_EQ(reported(), "bazaar::scripted::ScriptedShipping|1");
 }
 
-TEST(StartedProgram, IsUnderstoodWhateverItsReleaseAndBlamedIfItFails) {
+TEST(CaseReport, OfAProgramOfAnotherReleaseIsRefused) {
+  EXPECT_THAT([] { return quadrille::casefile::from_json(R"({"saga_id": "s", "reads_step_records": true})"); },
+              ::testing::ThrowsMessage<std::runtime_error>(::testing::HasSubstr("with the release of this tool")));
+}
+
+TEST(StartedProgram, IsUnderstoodAndBlamedIfItFails) {
   const TemporaryFolder folder;
-  const auto answer = [&](const std::string& commands, const std::string& header = "") -> std::string {
+  const auto answer = [&](const std::string& commands) -> std::string {
     const auto path = write_script(folder.path() / "p", commands);
     try {
       const auto reports = cases::run({"pay", path, {"Expire=3s"}, {"--fuzz=2"}},
-                                      {parsed<Case>("header { saga_id: 's' " + header + "}")});
+                                      {parsed<Case>("header { saga_id: 's' }")});
       return outline(reports.at(0));
     } catch (const std::runtime_error& error) {
       const std::string what = error.what();
@@ -96,17 +98,9 @@ TEST(StartedProgram, IsUnderstoodWhateverItsReleaseAndBlamedIfItFails) {
   const auto reports = [](const std::string& members) { return "echo '{" + members + "}' >$QUADRILLE_REPORT_FILE"; };
   EXPECT_EQ(answer(reports(R"("participant": "'$QUADRILLE_PARTICIPANT'", "could_not": "'"$1 $2 ${*:4}"'")")),
             "case run --format json --timeout Expire=3s --fuzz=2");
-  EXPECT_EQ(
-      answer(R"(echo '{"saga_id": broken'; echo '{"saga_id":"printed by a step"}'
-      echo '{"saga_id":"s","participant":"pay","fingerprint":"f","run":[{"step":"A","verdict":"NOT_RECORDED","asked":["a row"],"error":"no a row"}]}')"),
-      "A not checked: nothing -> could not be checked | needs a row | unchecked holds, timers, SQL and outside calls; "
-      "rebuild the program with this release");
   EXPECT_EQ(answer(reports(R"("participant": "ship")")), ": that is the program of ship");
   EXPECT_EQ(answer(": >$QUADRILLE_REPORT_FILE; exit 3"), " reported on 0 of 1 cases, exit code 3");
   EXPECT_EQ(answer("exit 143"), " crashed in saga s: Terminated");
-  const std::string varied = "variation { command { participant: 'pay' } }";
-  EXPECT_EQ(answer(reports(R"("participant": "pay")"), varied), " cannot vary a command");
-  EXPECT_EQ(answer(reports(R"("participant": "pay", "varies_commands": true)"), varied), "");
   for (const auto* text : {"pay", "=p", "pay="}) EXPECT_THROW(cases::Program::parse(text), std::runtime_error) << text;
 }
 

@@ -98,17 +98,8 @@ TEST_F(RerunRounds, DoubtWhatRestsOnARunWithoutAResult) {
 }
 
 TEST_F(RerunRounds, DoubtWhatAProgramCannotCarryOn) {
-  const std::string rebuild = "B: what follows from changed events; rebuild the program with this release\n";
-  const std::string rests = "C: its trigger, which rests on B ";
-  const std::string as_recorded = rests + "as recorded; pass a current program of b too\n";
-  reports_["b"] = "run { step: 'B' cause_id: 'a1' verdict: DIFFERENT }";  // an older program reports no key
-  EXPECT_EQ(outcome(), rebuild + rests + "from a step without a checked result\n");
-  reports_["b"] = "run { step: 'B' cause_id: 'a1' verdict: SAME }";
-  EXPECT_EQ(outcome(), "");
-  changes_ = [](int) { return " dropped_event: 'a0'"; };
-  EXPECT_EQ(outcome(), rebuild);
+  const std::string as_recorded = "C: its trigger, which rests on B as recorded; pass a current program of b too\n";
   changes_ = [](int) { return carried("a1"); };
-  EXPECT_EQ(outcome(), rebuild + as_recorded);
   reports_["b"] = "key: '7' could_not: 'a gap'";
   EXPECT_EQ(outcome(), as_recorded);
   reports_["b"] = "key: '7'";

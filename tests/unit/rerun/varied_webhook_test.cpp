@@ -32,7 +32,6 @@ TEST_F(VariedWebhook, IsDroppedRepeatedOrDelayed) {
   ASSERT_EQ(outline(late), paid);
   EXPECT_EQ(late.run(1).at().seconds() - late.run(0).at().seconds(), 183);
   EXPECT_EQ(late.variation(), "later Notice, later Notice");
-  EXPECT_TRUE(late.varies_commands());
   EXPECT_THAT([&] { varied({{Change::Kind::first, "Notice"}}); },
               ::testing::ThrowsMessage<std::runtime_error>(
                   "Notice is a command; only --delay, --twice and --drop can change it"));

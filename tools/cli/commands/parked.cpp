@@ -64,11 +64,9 @@ bool add_stuck(const ParkedOptions& options, Ask asked, admin::Messages& message
       return false;
     }
     const auto& page = answer.stuck();
-    const auto before = seen.size();
     for (const auto& message : page.message())
       if (seen.insert(message.message_id()).second) messages.push_back({options.participant, message});
-    // The first releases ignore the cursor, and repeat their first page.
-    if (!page.more() || options.watch || seen.size() == before) {
+    if (!page.more() || options.watch) {
       more = more || page.more();
       return true;
     }

@@ -37,24 +37,14 @@ saga::TrackerClient client_of(SagaOptions options) {
 }
 
 std::vector<std::string> matching_sagas(const saga::TrackerClient& client, const std::string& id) {
-  try {
-    return client.get("/api/find", {{"id", id}}).at("saga_ids").get<std::vector<std::string>>();
-  } catch (const saga::NotThere&) {
-    return {};  // a tracker of release 0.1.0
-  }
-}
-
-nlohmann::ordered_json summarized_page(const saga::TrackerClient& client, const saga::TrackerClient::Query& query) try {
-  return client.get("/api/summaries", query);
-} catch (const saga::NotThere&) {
-  return client.get("/api/sagas", query);  // a tracker before release 0.6.0
+  return client.get("/api/find", {{"id", id}}).at("saga_ids").get<std::vector<std::string>>();
 }
 
 std::string summary_line(const saga::TrackerClient& client, const std::string& id) try {
   const std::string summary = client.get("/api/summaries/" + percent_encode(id), {}).at("summary");
   return summary.empty() ? "" : terminal::printable(summary) + "\n";
 } catch (const std::exception&) {
-  return "";  // the tracker is older or has lost NATS, and the saga is still worth showing
+  return "";  // the tracker has lost NATS, and the saga is still worth showing
 }
 
 int list(const SagaOptions& options) {
@@ -62,8 +52,7 @@ int list(const SagaOptions& options) {
   auto query = options.query;
   if (options.newest) query.emplace("newest", "1");
   return terminal::show(options.watch, [&]() -> terminal::Look {
-    const auto page =
-        terminal::as_table(options.format) ? summarized_page(client, query) : client.get("/api/sagas", query);
+    const auto page = client.get(terminal::as_table(options.format) ? "/api/summaries" : "/api/sagas", query);
     return {terminal::as_table(options.format) ? saga::list_text(page, SystemClock().now())
                                                : terminal::printable_json(page.dump(2)) + "\n",
             page["sagas"].empty() ? 1 : 0};
@@ -80,8 +69,6 @@ void add_calls_if_stuck(const saga::TrackerClient& client, const std::string& id
     if (!found.at("silent").empty()) told["calls_incomplete"] = true;
     return;
   }
-} catch (const saga::NotThere&) {
-  return;  // a tracker of release 0.1.0
 } catch (const std::exception&) {
   told["calls_incomplete"] = true;  // the saga is still worth showing
 }

@@ -49,7 +49,7 @@ std::string services_json(System& system) {
   for (const auto& service : system.services()) {
     if (service.owns_schema) continue;
     const auto output = folder.path() / service.participant;
-    const auto environment = embedded::environment_for(embedded::ToolCommand::openapi, service.environment);
+    const auto environment = embedded::tool_environment(service.environment);
     embedded::ChildProcess program(
         {.arguments = {service.program.string(), "openapi"}, .environment = environment, .output = output});
     if (program.wait(std::chrono::seconds(20)) != 0) continue;

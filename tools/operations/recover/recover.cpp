@@ -18,8 +18,7 @@ namespace quadrille::recover {
 namespace {
 
 void rerun_steps(const Database& database, const std::string& program) {
-  const auto environment = embedded::environment_for(
-      embedded::ToolCommand::restore_effects,
+  const auto environment = embedded::tool_environment(
       {{"QUADRILLE_DATABASE_URL", database.url}, {"QUADRILLE_PARTICIPANT", database.participant.name}});
   embedded::ChildProcess child({.arguments = {program, "restore-effects"}, .environment = environment});
   if (child.wait(std::chrono::days(7)) != 0)

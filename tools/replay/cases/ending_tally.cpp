@@ -11,8 +11,7 @@ namespace quadrille::cases {
 namespace {
 
 std::string kind_of_error(const Prediction& prediction) {
-  if (!prediction.is_temporary) return {};
-  return *prediction.is_temporary ? " with a temporary error" : " with a permanent error";
+  return prediction.is_temporary ? " with a temporary error" : " with a permanent error";
 }
 
 std::string ending_change_text(const Prediction& prediction) {

@@ -18,7 +18,7 @@ struct ReportedRun {
 
   [[nodiscard]] Prediction as_failure(const std::string& recorded_ending) const {
     Prediction prediction{Prediction::Kind::step_fails, recorded_ending, "", name()};
-    if (run.has_error_is_temporary()) prediction.is_temporary = run.error_is_temporary();
+    prediction.is_temporary = run.error_is_temporary();
     return prediction;
   }
 

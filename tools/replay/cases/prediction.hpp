@@ -15,7 +15,7 @@ struct Prediction {
   std::string recorded;   ///< the state at the end of the recording, such as CANCELLED; empty without contracts
   std::string predicted;  ///< the state at that time in the rerun; only for other_ending and same_ending
   std::string reason;     ///< the step that fails, or why the rerun cannot tell
-  std::optional<bool> is_temporary{};  ///< of that step's error; a program of an earlier release does not say
+  bool is_temporary = false;  ///< of that step's error
 };
 
 /// `contracts` is null if none declare the saga's events. `rerun_participants` are those that have a program.

@@ -18,20 +18,6 @@
 
 namespace quadrille::cases {
 
-namespace {
-
-/// Programs of release 0.1.0 write their reports between the output of their steps.
-bool is_report_line(const std::string& line) {
-  if (!line.starts_with("{\"saga_id\":")) return false;
-  try {
-    return !casefile::from_json(line).fingerprint().empty();
-  } catch (const std::runtime_error&) {
-    return false;
-  }
-}
-
-}  // namespace
-
 Program Program::parse(const std::string& text) {
   const auto equals = text.find('=');
   if (equals == std::string::npos || equals == 0 || equals + 1 == text.size())
@@ -40,7 +26,7 @@ Program Program::parse(const std::string& text) {
 }
 
 std::map<std::string, std::string> Program::variables() const {
-  auto all = embedded::environment_for(embedded::ToolCommand::case_run, environment);
+  auto all = embedded::tool_environment(environment);
   if (!participant.empty()) all["QUADRILLE_PARTICIPANT"] = participant;
   return all;
 }
@@ -65,10 +51,10 @@ bool is_external_in(const casefile::v1::Case& one, const std::string& name) {
 std::vector<Program> programs_in(const std::string& path, const casefile::v1::Case& one) {
   const embedded::TemporaryFolder folder;
   embedded::ChildProcess child({.arguments = {path, "case", "run", "--help"},
-                                .environment = embedded::environment_for(embedded::ToolCommand::case_run),
+                                .environment = embedded::tool_environment(),
                                 .output = folder.path() / "help"});
   static_cast<void>(child.wait(std::chrono::minutes(1)));
-  constexpr std::string_view heading = "This program holds the participants ";  // in every release
+  constexpr std::string_view heading = "This program holds the participants ";
   std::ifstream help(folder.path() / "help");
   for (std::string line; std::getline(help, line);) {
     if (!line.starts_with(heading)) continue;
@@ -88,10 +74,7 @@ std::vector<casefile::v1::Report> run(const Program& program, const std::vector<
   const auto file = folder.path() / "cases";
   const auto answer = folder.path() / "answer";
   std::ofstream output(file, std::ios::binary);
-  for (auto one : cases) {
-    one.mutable_header()->set_takes_any_field(true);
-    casefile::write(one, output);
-  }
+  for (const auto& one : cases) casefile::write(one, output);
   output.close();
   if (!output) throw std::runtime_error("cannot write " + file.string() + "; set TMPDIR to a folder with free space");
 
@@ -110,19 +93,7 @@ std::vector<casefile::v1::Report> run(const Program& program, const std::vector<
   std::ifstream written(report_file);
   for (std::string line; std::getline(written, line);) reports.push_back(casefile::from_json(line));
   std::ifstream printed(answer);
-  for (std::string line; std::getline(printed, line);) {
-    if (!written.is_open() && is_report_line(line))
-      reports.push_back(casefile::from_json(line));
-    else
-      std::cerr << terminal::printable_lines(line + "\n");
-  }
-  for (auto& report : reports)
-    for (auto& step : *report.mutable_run()) {
-      // Earlier releases report a stopped step as one that throws.
-      if (!step.asked().empty() && step.error().ends_with(*step.asked().rbegin())) step.set_stopped(true);
-      if (!report.reads_step_records())
-        step.add_unchecked("holds, timers, SQL and outside calls; rebuild the program with this release");
-    }
+  for (std::string line; std::getline(printed, line);) std::cerr << terminal::printable_lines(line + "\n");
   if (reports.size() != cases.size()) {
     const auto& saga = cases.at(reports.size());
     const auto& id = saga.header().saga_id();
@@ -132,7 +103,7 @@ std::vector<casefile::v1::Report> run(const Program& program, const std::vector<
       what = " crashed in " + casefile::saga_name(casefile::business_key(saga), id) + ": " +
              strsignal(*exit_code - signal_base) + "; find the line with `quadrille debug " + id + " --program " +
              program.path + " --gdb`, adding --case FILE or the same event source";
-    const bool has_begun_the_rerun = written.is_open() || !reports.empty();
+    const bool has_begun_the_rerun = written.is_open();
     if (!has_begun_the_rerun)
       what += ". If it has its own main(), let that pass the command to quadrille::run, as the guide \"Embedding\" shows";
     throw ProgramFailed(program.path + what, program, saga);
@@ -141,10 +112,6 @@ std::vector<casefile::v1::Report> run(const Program& program, const std::vector<
     if (!program.participant.empty() && report.participant() != program.participant)
       throw std::runtime_error("--participant " + program.participant + "=" + program.path +
                                ": that is the program of " + report.participant());
-  for (std::size_t i = 0; i < cases.size(); ++i)
-    for (const auto& change : cases[i].header().variation().command())
-      if (change.participant() == reports[i].participant() && !reports[i].varies_commands())
-        throw std::runtime_error(program.path + " cannot vary a command; rebuild it with this release");
   return reports;
 }
 

@@ -46,12 +46,9 @@ std::optional<std::string> cause_of(const casefile::v1::Case& saga, const std::s
 }
 
 /// Whether the next steps get the events that the run really returns now.
-bool passes_on_its_result(const casefile::v1::Report& report, const casefile::v1::Run& run) {
+bool passes_on_its_result(const casefile::v1::Run& run) {
   if (run.stopped() || run.verdict() == casefile::v1::NEW_ERROR) return false;  // its recorded events stand in
-  if (!run.assumed().empty()) return false;                                     // its events rest on a guess
-  // A program of an earlier release reports no key, and cannot hand a changed event to the next step.
-  const bool carries_changes = !report.key().empty();
-  return carries_changes || run.verdict() != casefile::v1::DIFFERENT;
+  return run.assumed().empty();                                                 // otherwise its events rest on a guess
 }
 
 /// By event id: why the recorded event may not be what its step would return now.
@@ -59,9 +56,9 @@ std::map<std::string, std::string> doubtful_events(const SagaRerun& rerun) {
   std::set<std::string> carriers;
   std::set<std::pair<std::string, std::string>> without_result;  // participant and cause
   for (const auto& [program, report] : rerun.reports) {
-    if (!report.key().empty() && report.could_not().empty()) carriers.insert(report.participant());
+    if (report.could_not().empty()) carriers.insert(report.participant());
     for (const auto& run : report.run()) {
-      if (passes_on_its_result(report, run)) continue;
+      if (passes_on_its_result(run)) continue;
       if (const auto cause = cause_of(rerun.saga, report.participant(), run))
         without_result.emplace(report.participant(), *cause);
     }
@@ -84,17 +81,12 @@ std::map<std::string, std::string> doubtful_events(const SagaRerun& rerun) {
 
 void note_doubts(SagaRerun& rerun, bool has_settled) {
   const auto doubts = doubtful_events(rerun);
-  const auto& header = rerun.saga.header();
-  const bool has_changes = header.carried_event_size() + header.dropped_event_size() > 0;
   for (auto& [program, report] : rerun.reports) {
     for (auto& run : *report.mutable_run()) {
       if (run.step().empty() || run.verdict() == casefile::v1::VARIED) continue;
       if (doubts.contains(run.cause_id())) run.add_unchecked(doubts.at(run.cause_id()));
       if (!has_settled) run.add_unchecked("its trigger, because a step returns other events in every rerun");
-      if (report.key().empty() && (has_changes || run.verdict() == casefile::v1::DIFFERENT))
-        run.add_unchecked("what follows from changed events; rebuild the program with this release");
     }
-    report.set_key(casefile::business_key(rerun.saga));
   }
 }
 
