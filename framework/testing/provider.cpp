@@ -40,14 +40,15 @@ void FakeProvider::finish(const std::string& charge_id, bool is_paid) {
   const std::scoped_lock lock(mutex_);
   auto* charge = find_entry(charge_id);
   if (charge == nullptr) throw std::runtime_error("finish: the provider has no charge with the id '" + charge_id + "'");
-  if (statuses_.at(charge->id) == Status::pending)
-    statuses_.at(charge->id) = is_paid ? Status::applied : Status::failed;
+  if (charge->status == Status::pending)
+    charge->status = is_paid ? Status::applied : Status::failed;
 }
 
 FakeProvider::Status FakeProvider::status(const std::string& id) const {
   const std::scoped_lock lock(mutex_);
-  if (!statuses_.contains(id)) throw std::runtime_error("status: the provider has no entry with the id '" + id + "'");
-  return statuses_.at(id);
+  const auto entry = std::ranges::find(ledger_, id, &Entry::id);
+  if (entry == ledger_.end()) throw std::runtime_error("status: the provider has no entry with the id '" + id + "'");
+  return entry->status;
 }
 
 FakeProvider::Entry* FakeProvider::find_entry(const std::string& name) {
@@ -71,7 +72,7 @@ void FakeProvider::check_change(const Request& request) {
     throw Error(Disposition::park, "the provider has no charge with the id '" + id + "'");
   if (const auto known = keys_.find(request.entry.key); known != keys_.end() && known->second.answer) return;
   if (request.kind == Route::Kind::withdrawal) return;
-  require(statuses_.at(charge->id) == Status::applied,
+  require(charge->status == Status::applied,
           "the charge " + id + " has not been paid; withdraw it while it is pending");
   const bool refunds = request.kind == Route::Kind::refund;
   require(refunds || held_.contains(charge->id), id + " is not a hold, or has been captured; refund it instead");
@@ -143,7 +144,7 @@ void FakeProvider::apply(const Request& request) {
   keys_.at(entry.key).answer = entry.id;
   if (request.reverses.empty()) {
     aliases_.try_emplace(entry.key, entry.id);
-    statuses_[entry.id] = request.is_pending ? Status::pending : Status::applied;
+    entry.status = request.is_pending ? Status::pending : Status::applied;
     if (request.kind == Route::Kind::hold) held_.insert(entry.id);
     if (!request.name.empty()) aliases_[request.name] = entry.id;
     if (request.has_notice) notified_.push_back(entry.id);
@@ -153,8 +154,8 @@ void FakeProvider::apply(const Request& request) {
   auto* charge = find_entry(request.reverses);
   if (charge == nullptr) return;
   if (request.kind == Route::Kind::withdrawal) {
-    if (statuses_.at(charge->id) == Status::pending) statuses_.at(charge->id) = Status::withdrawn;
-    if (statuses_.at(charge->id) == Status::applied && request.is_declined_if_paid) keys_.at(entry.key).answer = "";
+    if (charge->status == Status::pending) charge->status = Status::withdrawn;
+    if (charge->status == Status::applied && request.is_declined_if_paid) keys_.at(entry.key).answer = "";
   } else if (request.kind == Route::Kind::capture) {
     keys_.at(entry.key).answer = "cap_" + charge->id;
     aliases_["cap_" + charge->id] = charge->id;
@@ -183,7 +184,7 @@ std::int64_t FakeProvider::balance() const {
   std::int64_t sum = 0;
   const std::scoped_lock lock(mutex_);
   for (const auto& entry : ledger_)
-    if (!held_.contains(entry.id) && statuses_.at(entry.id) == Status::applied)
+    if (!held_.contains(entry.id) && entry.status == Status::applied)
       sum += rest_of(entry) - entry.amount * entry.reversals;
   return sum;
 }
@@ -195,9 +196,9 @@ std::size_t FakeProvider::requests() const {
 
 std::string FakeProvider::problem_of(const Entry& charge, SagaState state) const {
   const auto is_kept = [this](const Entry& entry) {
-    return entry.is_charge && statuses_.at(entry.id) == Status::applied && entry.reversals == 0;
+    return entry.is_charge && entry.status == Status::applied && entry.reversals == 0;
   };
-  if (statuses_.at(charge.id) == Status::pending) return "is still pending";
+  if (charge.status == Status::pending) return "is still pending";
   if (state == SagaState::cancelled)
     return !is_kept(charge) ? "" : refunded_.contains(charge.id) ? "was only partly reversed" : "was not reversed";
   const auto resource = std::ranges::find(resources_, charge.id, &Resource::id);
@@ -206,8 +207,8 @@ std::string FakeProvider::problem_of(const Entry& charge, SagaState state) const
   if (is_kept(charge)) return held_.contains(charge.id) ? "was never captured" : "";
   // A saga may go on with another try when a payment fails or is too late.
   const bool has_other_try = std::ranges::count(notified_, charge.id) > 0 && std::ranges::any_of(ledger_, is_kept);
-  if (has_other_try || statuses_.at(charge.id) == Status::withdrawn) return "";
-  return statuses_.at(charge.id) == Status::failed ? "has failed" : "was reversed";
+  if (has_other_try || charge.status == Status::withdrawn) return "";
+  return charge.status == Status::failed ? "has failed" : "was reversed";
 }
 
 std::vector<std::string> FakeProvider::violations(const std::function<SagaState(const std::string&)>& state_of) const {
@@ -221,7 +222,7 @@ std::vector<std::string> FakeProvider::violations(const std::function<SagaState(
     if (is_new) saga->second = state_of(saga->first);
     const auto state = saga->second;
     std::ostringstream problem;
-    const bool is_applied = statuses_.at(entry.id) == Status::applied;
+    const bool is_applied = entry.status == Status::applied;
     if (is_applied && !key_by_request.try_emplace(entry.request, entry.key).second)
       problem << "was applied twice, first under the key " << key_by_request.at(entry.request);
     else if (entry.reversals > 1)

@@ -61,7 +61,7 @@ std::string FakeProvider::show(const Resource& resource, const detail::ProviderR
   if (is_own && members.amount.empty() && find_entry(resource.id)->reversals > 0) return {};  // deleted
   auto shown = nlohmann::json::parse(resource.body);
   if (!is_own) shown = of_another_client(shown, members.unique);
-  const auto status = is_own ? statuses_.at(resource.id) : Status::applied;
+  const auto status = is_own ? find_entry(resource.id)->status : Status::applied;
   const auto& unpaid = status == Status::pending ? members.pending : members.decline;
   const auto state = nlohmann::json::parse(status == Status::applied ? members.success : unpaid, nullptr, false);
   shown.merge_patch(state.is_object() ? state : nlohmann::json::object());

@@ -75,24 +75,18 @@ class Edge {
   /// The ETag is the aggregate's version. A command whose If-Match header names another one gets 412.
   template <class AggregateType, class Show>
   void view(std::string path, Show show) {
-    using View = std::decay_t<decltype(std::as_const(show)(path, std::declval<const AggregateType&>().state()))>;
-    views_.push_back({std::move(path),
-                      [show](const std::string& key, const Aggregate& aggregate) {
-                        return boxed(show(key, static_cast<const AggregateType&>(aggregate).state()));
-                      },
-                      View::descriptor()});
+    const auto to_any_caller = [show](const std::string& key, const StateOf<AggregateType>& state, const std::string&) {
+      return show(key, state);
+    };
+    views_.push_back(view_route<AggregateType>(std::move(path), to_any_caller));
   }
 
   /// The same for a `show` that takes the caller's identity as a third argument. It needs the setting `http-caller`.
   template <class AggregateType, class Show>
     requires shows_to_caller<AggregateType, Show>
   void view(std::string path, Show show) {
-    callers_.views[path] = [show](const std::string& key, const Aggregate& aggregate, const std::string& caller) {
-      return boxed(show(key, static_cast<const AggregateType&>(aggregate).state(), caller));
-    };
-    view<AggregateType>(std::move(path), [show](const std::string& key, const StateOf<AggregateType>& state) {
-      return show(key, state, std::string());
-    });
+    views_.push_back(view_route<AggregateType>(std::move(path), std::move(show)));
+    views_.back().needs_caller = true;
   }
 
   /// The string field `name` of a command or of a list's query gets the caller's identity. No request can give it another
@@ -141,8 +135,11 @@ class Edge {
   };
   struct ViewRoute {
     std::string path;
-    std::function<std::unique_ptr<google::protobuf::Message>(const std::string& key, const Aggregate&)> show;
+    std::function<std::unique_ptr<google::protobuf::Message>(const std::string& key, const Aggregate&,
+                                                             const std::string& caller)>
+        show;
     const google::protobuf::Descriptor* type = nullptr;  ///< of the message that `show` returns
+    bool needs_caller = false;
   };
   struct ListRoute {
     std::string path;
@@ -159,10 +156,7 @@ class Edge {
   };
   /// What depends on the caller's identity.
   struct Callers {
-    using Show = std::function<std::unique_ptr<google::protobuf::Message>(const std::string& key, const Aggregate&,
-                                                                          const std::string& caller)>;
     std::map<const google::protobuf::Descriptor*, std::string> fields;
-    std::map<std::string, Show> views;  ///< by path
     std::function<bool(const std::string& caller, const Aggregate&)> allows;
   };
   [[nodiscard]] const std::vector<NoticeRoute>& notices() const { return notices_; }
@@ -175,6 +169,17 @@ class Edge {
   [[nodiscard]] const EndEvents& end_events() const { return end_events_; }
 
  private:
+  template <class AggregateType, class Show>
+  static ViewRoute view_route(std::string path, Show show) {
+    using View = std::decay_t<
+        std::invoke_result_t<const Show&, const std::string&, const StateOf<AggregateType>&, const std::string&>>;
+    return {std::move(path),
+            [show](const std::string& key, const Aggregate& aggregate, const std::string& caller) {
+              return boxed(show(key, static_cast<const AggregateType&>(aggregate).state(), caller));
+            },
+            View::descriptor()};
+  }
+
   std::vector<CommandRoute> commands_;
   std::vector<ViewRoute> views_;
   std::vector<ListRoute> lists_;

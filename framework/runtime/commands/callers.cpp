@@ -14,8 +14,9 @@ bool is_short_ascii(const std::string& name) {
 }
 
 void Callers::check_declarations() const {
-  const auto& [fields, views, allows] = edge_.callers();
-  if (header_.empty() && (!fields.empty() || !views.empty() || allows))
+  const auto& [fields, allows] = edge_.callers();
+  const bool has_own_views = std::ranges::any_of(edge_.views(), &Edge::ViewRoute::needs_caller);
+  if (header_.empty() && (!fields.empty() || has_own_views || allows))
     throw Error(Disposition::stop,
                 "the routes use the caller's identity; set --http-caller to the header in which your proxy names it");
   for (const auto& entry : fields) {

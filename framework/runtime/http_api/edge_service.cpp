@@ -176,14 +176,12 @@ Response EdgeService::view(const Edge::ViewRoute& route, const Request& request)
   const auto& key = request.rest;
   const auto caller = callers_.of(request);
   const auto may_access = callers_.access_of(caller);
-  const auto personal = edge_.callers().views.find(route.path);
-  const bool is_personal = personal != edge_.callers().views.end();
-  if (auto refusal = may_access || is_personal ? callers_.check(request) : std::nullopt) return *refusal;
+  if (auto refusal = may_access || route.needs_caller ? callers_.check(request) : std::nullopt) return *refusal;
   const auto transaction = store_.begin();
   UnitOfWork unit(part_, *transaction, settings_.limits, clock_.now());
   const auto* aggregate = is_key(key) ? unit.state(key) : nullptr;
   if (aggregate == nullptr || (may_access && !may_access(*aggregate))) return no_such_aggregate(part_.declared().aggregate, key);
-  const auto shown = is_personal ? personal->second(key, *aggregate, caller) : route.show(key, *aggregate);
+  const auto shown = route.show(key, *aggregate, caller);
   return {200, json_of(*shown) + "\n", "application/json", {{"ETag", entity_tag(unit.version(key))}}};
 }
 

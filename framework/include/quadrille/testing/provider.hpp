@@ -131,6 +131,7 @@ class FakeProvider {
     bool is_charge = false;
     std::uint32_t reversals = 0;
     std::string id{};
+    Status status = Status::applied;
   };
   /// The applied charges and sends, oldest first.
   [[nodiscard]] std::vector<Entry> ledger() const;
@@ -225,7 +226,6 @@ class FakeProvider {
   std::map<std::string, std::int64_t> refunded_;  ///< by id, until the partial refunds add up to a reversal
   std::set<std::string> partial_refunds_;         ///< their requests
   std::set<std::string> told_in_progress_;        ///< keys
-  std::map<std::string, Status> statuses_;        ///< by id, for each entry of the ledger
   std::vector<std::string> notified_;             ///< the ids of the charges that have a notice, oldest first
   std::unique_ptr<google::protobuf::Message> paid_notice_;
   std::unique_ptr<google::protobuf::Message> failed_notice_;
