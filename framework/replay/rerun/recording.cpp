@@ -138,6 +138,16 @@ Recording read_recording(const runtime::Part& part, const casefile::v1::Case& on
   return recording;
 }
 
+std::string missing_in(const StepRecord& record) {
+  for (const auto& effect : record.effect()) {
+    if (effect.function() == "calls" || effect.function() == "idempotency_key")
+      return "a recording without `" + effect.function() + "`, which a step can no longer use";
+    const bool has_request = !effect.redacted_argument().empty() || (!effect.argument().empty() && !effect.argument(0).empty());
+    if (effect.function() == "outside" && !has_request) return "the request of its outside call";
+  }
+  return {};
+}
+
 RebuiltCommand rebuild_command(const runtime::Part& part, const contract::Step& step, const Event& recorded) {
   const auto event = std::move(part.read(recorded.type, recorded.payload).at(0));
   RebuiltCommand rebuilt{part.parse(step.input, ""), {}};

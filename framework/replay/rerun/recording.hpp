@@ -23,6 +23,10 @@ struct Recording {
 
 [[nodiscard]] Recording read_recording(const runtime::Part& part, const casefile::v1::Case& one);
 
+/// What the record lacks for a rerun, if its step has used a function for outside calls that no longer exists.
+/// Otherwise empty.
+[[nodiscard]] std::string missing_in(const control::v1::StepRecord& record);
+
 /// A command without a step record, made of the fields of the same name in the event that its step has recorded.
 struct RebuiltCommand {
   runtime::MessagePtr command;

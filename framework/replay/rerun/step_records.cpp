@@ -127,6 +127,14 @@ void vary_commands(const runtime::Part& part, const casefile::v1::CommandChange&
     }
 }
 
+/// A run is repeated with all of its attempts, so each of their records has to suffice.
+void note_missing_effects(PlannedRun& run) {
+  auto attempts = run.failed_attempts;
+  if (run.record != nullptr) attempts.push_back(run.record);
+  for (const auto* attempt : attempts)
+    if (run.missing.empty()) run.missing = missing_in(*attempt);
+}
+
 /// Every attempt leaves a record, so a message without one is in flight or blocked, unless records were lost.
 void mark_pending(Plan& plan) {
   const auto lost_its_record = [](const Item& item) {
@@ -207,6 +215,8 @@ void attach_step_records(const runtime::Part& part, const casefile::v1::Case& on
       }
   for (const auto& change : one.header().variation().command())
     if (change.participant() == part.name()) vary_commands(part, change, commands, plan);
+  for (auto& item : plan.items)
+    if (item.run) note_missing_effects(*item.run);
   if (!one.header().step_record().empty()) mark_pending(plan);
 }
 

@@ -137,6 +137,24 @@ TEST_F(RerunEffects, ANewCallGetsAnEmptyAnswerOnlyForATest) {
   EXPECT_EQ(text, "{}");
 }
 
+TEST_F(RerunEffects, OfFunctionsThatNoLongerExistLeaveTheirRunNotChecked) {
+  const auto recorded_as = [&](const std::string& effect) {
+    auto one = record_ship({ask("rate")}, {ask("rate")});
+    *record_of(one, "Ship").mutable_effect(0) =
+        quadrille::parsed<quadrille::control::v1::Effect>("answer: '1' " + effect);
+    return outline(ship_.run(one));
+  };
+  const std::string needs = "Ship not checked: Shipped -> could not be checked | needs ";
+  EXPECT_EQ(recorded_as("function: 'calls' argument: 'Charge'"),
+            needs + "a recording without `calls`, which a step can no longer use");
+  EXPECT_EQ(recorded_as("function: 'idempotency_key'"),
+            needs + "a recording without `idempotency_key`, which a step can no longer use");
+  EXPECT_EQ(recorded_as("function: 'outside'"), needs + "the request of its outside call");
+  EXPECT_EQ(recorded_as("function: 'outside' argument: ''"), needs + "the request of its outside call");
+  EXPECT_THAT(recorded_as("function: 'outside' argument: '' redacted_argument: 0"), ::testing::StartsWith("Ship same"));
+  EXPECT_EQ(recorded_as("function: 'outside' argument: 'rate'"), "Ship same: Shipped -> Shipped");
+}
+
 TEST_F(RerunEffects, AFailureIsNewRepairedOrTheSame) {
   EXPECT_EQ(changed({}, {fail()}), "Ship new error: Shipped -> an error | throws no carrier");
   EXPECT_EQ(changed({fail()}, {}), R"(Ship different: an error -> Shipped | + Shipped {"id":"1"})");
