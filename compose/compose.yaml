@@ -2,7 +2,7 @@
 name: quadrille-card
 
 x-program: &program
-  image: quadrille:0.7.0
+  image: quadrille:0.8.0
   pull_policy: never
   read_only: true
   cap_drop: [ALL]

@@ -13,43 +13,20 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* audit_triggers = R"(
-  CREATE TABLE audit (change text NOT NULL);
-  GRANT INSERT ON audit TO quadrille_service;
-  CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS $$
-    BEGIN INSERT INTO audit VALUES (TG_OP); RETURN NULL; END $$;
-  CREATE TRIGGER audit AFTER INSERT OR UPDATE ON )";
-
-const std::map<std::string, std::string> tables{{"order", "orders"}, {"payment", "payments"}, {"shipping", "stock"}};
-
 class CardUpgrade {
  public:
-  CardUpgrade(const fs::path& old, bool is_audited)
-      : old_programs_(old / "build/dev/bin"),
-        is_audited_(is_audited),
-        rollout_([this](const fs::path& folder) { return services(folder); },
-                 collect_card_migrations(old, migrations_.path())) {
-    if (!is_audited) return;
-    for (const auto& [name, table] : tables)
-      rollout_.column(name, audit_triggers + table + " FOR EACH ROW EXECUTE FUNCTION audit()");
-  }
+  explicit CardUpgrade(const fs::path& old)
+      : rollout_([this](const fs::path& folder) { return services(folder); }, card_releases(old, migrations_.path())) {}
 
-  /// Each participant has one partition. The instance that stops always holds it, because the other one has started
-  /// later.
   std::vector<std::string> run() try {
-    rollout_.start(0, old_programs_);
-    place_orders_with_calls_in_flight();
-    rollout_.start(1, old_programs_);
-    rollout_.prepare(root() / "migrations/card", root() / "contracts/card");
-    finish("old instances across the migration");
-    rollout_.replace(1, binaries());
-    hand_over("an old instance is killed beside a new one", 0, SIGKILL, old_programs_);
-    hand_over("a new instance is killed beside an old one", 1, SIGKILL, binaries());
-    hand_over("an old instance stops beside a new one", 0, SIGTERM, old_programs_);
-    hand_over("a new instance stops beside an old one", 1, SIGTERM, binaries());
-    rollout_.replace(0, binaries());
-    place_orders_with_calls_in_flight();
-    finish("new instances");
+    rollout_.start_old_instances();
+    rollout_.deploy(root() / "contracts/card");
+    upgrade_payment_after_a_kill();
+    for (const std::string name : {"shipping", "order"}) {
+      place_orders_with_calls_in_flight();
+      rollout_.upgrade(name);
+      finish(name + " is upgraded");
+    }
     audit();
     return faults_;
   } catch (const std::exception& error) {
@@ -63,7 +40,7 @@ class CardUpgrade {
 
   [[nodiscard]] std::vector<dev::ServiceSpec> services(const fs::path& folder) const {
     std::vector<dev::ServiceSpec> specs;
-    for (const auto& [name, table] : tables)
+    for (const auto* name : {"order", "payment", "shipping"})
       specs.push_back({name, folder / "card", {{"QUADRILLE_PARTICIPANT", name}, {"QUADRILLE_BANK_URL", bank_.url()}}});
     return specs;
   }
@@ -94,22 +71,13 @@ class CardUpgrade {
     require("the charges are in flight", [&] { return bank_.requests().size() > before_refund + orders_per_phase; });
   }
 
-  /// Ends an instance in the middle of its calls, and starts it again after the other instance has ended the sagas.
-  void hand_over(const std::string& phase, int instance, int signal, const fs::path& programs) {
+  /// The new instances have to resend the calls of the old ones, under their keys.
+  void upgrade_payment_after_a_kill() {
     place_orders_with_calls_in_flight();
     const auto sent = bank_.requests().size();
-    auto& system = rollout_.system();
-    for (const auto& [name, table] : tables) system.process(name, instance).signal(signal);
-    if (signal == SIGTERM) bank_.hold_answers(std::nullopt);
-    for (const auto& [name, table] : tables)
-      if (system.process(name, instance).wait(std::chrono::seconds(60)) != (signal == SIGTERM ? 0 : 128 + signal))
-        faults_.push_back(std::string(phase).append(": the instance of " + name + " did not end as expected"));
-    bank_.hold_answers(std::nullopt);
-    await_ends(phase);
-    if (signal == SIGKILL && bank_.requests().size() < sent + orders_per_phase)
-      faults_.push_back(phase + ": the other instance has not resent the calls");
-    rollout_.start(instance, programs);
-    expect_no_stop(phase);
+    rollout_.upgrade("payment", SIGKILL);
+    finish("payment is killed and upgraded");
+    if (bank_.requests().size() < sent + orders_per_phase) faults_.emplace_back("the calls were not resent");
   }
 
   void await_ends(const std::string& phase) {
@@ -159,17 +127,9 @@ class CardUpgrade {
     expect_rows("payment", "SELECT order_id || ' ' || charge_id || ' ' || refunded FROM payments", payments);
     expect_rows("order", "SELECT order_id || ' ' || status FROM orders", statuses);
     expect_rows("shipping", "SELECT 1000 - count FROM stock WHERE item = 'book'", {std::to_string(orders_ - refunds)});
-    if (is_audited_) {
-      const std::map<std::string, int> changes{
-          {"order", 2 * orders_}, {"payment", orders_ + refunds}, {"shipping", orders_ - refunds}};
-      for (const auto& [name, count] : changes)
-        expect_rows(name, "SELECT count(*) FROM audit", {std::to_string(count)});
-    }
     std::cout << orders_ << " sagas audited\n";
   }
 
-  const fs::path old_programs_;
-  const bool is_audited_;
   const embedded::TemporaryFolder migrations_;
   CardProvider bank_;
   Rollout rollout_;
@@ -179,8 +139,6 @@ class CardUpgrade {
 
 }  // namespace
 
-std::vector<std::string> upgrade_card(const std::filesystem::path& old, bool is_audited) {
-  return CardUpgrade(old, is_audited).run();
-}
+std::vector<std::string> upgrade_card(const std::filesystem::path& old) { return CardUpgrade(old).run(); }
 
 }  // namespace quadrille

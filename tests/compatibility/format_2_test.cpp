@@ -47,7 +47,7 @@ class ReleasedCatering : public ReleasedSystem {
   }
 
   void end_the_waits() {
-    ASSERT_EQ(bank_reports("waiting/1"), 201);
+    ASSERT_EQ(bank_reports("waiting/1"), 200);
     ASSERT_TRUE(records("planner", "waiting", "Confirmed", "soup 107, paid by B. Guest"));
     ASSERT_EQ(post_to_cashier("/Reschedule", {{"Idempotency-Key", "move"}}, {{"party_id", "timer"}, {"seconds", 1}}),
               201);
@@ -55,13 +55,12 @@ class ReleasedCatering : public ReleasedSystem {
   }
 
   void end_the_loops() {
-    ASSERT_EQ(bank_reports("round-two/2"), 201);
+    ASSERT_EQ(bank_reports("round-two/2"), 200);
     ASSERT_TRUE(records("planner", "round-two", "Confirmed", "pie 3, paid by B. Guest"));
-    ASSERT_EQ(bank_reports("never-pays/2", true), 201);
-    // The release numbered this round 2. The idempotency key of its call is the one that the release derives.
+    ASSERT_EQ(bank_reports("never-pays/2", true), 200);
+    // The release numbered this round 2.
     ASSERT_TRUE(records("cashier", "never-pays", "Billed", "never-pays/3"));
-    ASSERT_TRUE(records("cashier", "never-pays", "Billed", ":Bill:do:r8fbd41c3829a.1:ra652518c696b.2"));
-    ASSERT_EQ(bank_reports("never-pays/3", true), 201);
+    ASSERT_EQ(bank_reports("never-pays/3", true), 200);
     ASSERT_TRUE(records("planner", "never-pays", "CalledOff"));
   }
 

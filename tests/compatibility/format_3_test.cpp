@@ -105,12 +105,8 @@ TEST_F(ReleasedRental, ProgramBuildsRerunsItsCaseAndEndsTheFiveSagasInFlight) {
 #endif
   const auto programs = build_program(project_toolchain());
   output_of(run({programs / "rental_test"}));
-  std::vector<std::string> rerun{"case", "run", "--strict", released(3, "refused.case")};
-  for (const auto& name : rental_services) {
-    rerun.push_back("--participant=" + name + "=" + (programs / "rental").string());
-    migrate(name);
-  }
-  output_of(tool(rerun));
+  expect_all_but_the_refund_to_be_the_same(released(3, "refused.case"), rental_services, programs / "rental");
+  for (const auto& name : rental_services) migrate(name);
 
   restore_jetstream();
   EXPECT_EQ(payloads("EVT", "evt.>").size(), 27U);

@@ -44,13 +44,6 @@ class ReleasedFerry : public ReleasedSystem {
     migrate(name, {"--participant", name, "--migrations", released(4, "program/migrations")});
   }
 
-  static void rerun_case(const std::string& file, const std::vector<std::string>& names, const std::string& program) {
-    std::vector<std::string> arguments{"case", "run", "--strict", released(4, file)};
-    for (const auto& name : names)
-      arguments.push_back(std::string("--participant=").append(name).append("=" + program));
-    output_of(tool(arguments));
-  }
-
   void end_the_sagas_with_open_calls() {
     ASSERT_TRUE(records("counter", "owed", "Cancelled"));
     ASSERT_TRUE(records("counter", "unknown", "Completed"));
@@ -147,8 +140,10 @@ TEST_F(ReleasedFerry, ProgramBuildsRerunsItsCasesAndEndsTheFiveSagasInFlight) {
 #endif
   const auto programs = build_program(project_toolchain());
   output_of(run({"env", "-C", released(4, "program"), programs / "ferry_test"}));
-  rerun_case("barred.case", ferry_services, programs / "ferry");
-  rerun_case("twice.case", {"counter", "deck"}, programs / "ferry");
+  const std::string ferry = programs / "ferry";
+  expect_all_but_the_refund_to_be_the_same(released(4, "barred.case"), ferry_services, ferry);
+  output_of(tool({"case", "run", "--strict", released(4, "twice.case"), "--participant=counter=" + ferry,
+                  "--participant=deck=" + ferry}));
 
   for (const auto& name : ferry_services) migrate_ferry(name);
   restore_jetstream();
@@ -163,7 +158,7 @@ TEST_F(ReleasedFerry, ProgramBuildsRerunsItsCasesAndEndsTheFiveSagasInFlight) {
   expect_ticket("late", "cancelled: timed out", "late@example.org");
   const auto result = result_of_saga("counter", "late");
   EXPECT_EQ(result.at("event"), "ferry.Cancelled");
-  EXPECT_FALSE(result.contains("data")) << "this release did not send the end event's fields";
+  EXPECT_EQ(result.at("data"), (nlohmann::json{{"reason", "timed out"}}));
   expect_calls_to_use_stored_keys_and_answers();
   expect_only_completed_sagas_on_the_deck();
   EXPECT_EQ(sql("counter", "SELECT key FROM quadrille.deadlines"), "");

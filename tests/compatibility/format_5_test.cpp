@@ -184,7 +184,8 @@ TEST_F(ReleasedFlorist, ProgramBuildsRerunsItsCasesAndEndsTheEightSagasInFlight)
   EXPECT_EQ(orders_that_are("cancelled"), "declined:card declined;held:timed out;short:no orchid;");
   EXPECT_EQ(orders_that_are("open"), "");
   EXPECT_EQ(result_of_saga("shop", "short").at("data").at("reason"), "no orchid");
-  EXPECT_EQ(result_of_saga("planner", "arch").at("data").at("wedding_id"), "arch");
+  EXPECT_THAT(result_of_saga("planner", "arch").dump(), ::testing::Not(HasSubstr("wedding_id")))
+      << "its edge names no field of the end event";
   EXPECT_EQ(get_json("greenhouse", "/cuts/bound").at("total"), 7);
   EXPECT_EQ(sql("greenhouse", "TABLE beds ORDER BY 1"), "fern|86\norchid|0\nrose|65\n");
   EXPECT_EQ(sql("shop", "SELECT key FROM quadrille.deadlines"), "");

@@ -1,13 +1,8 @@
 // The data and the program of format 7: owed withdrawals, typed pending messages, a snapshot and an interrupted fill.
 #include "compatibility/released_system.hpp"
-#include "jetstream/server_api.hpp"
 #include "support/mock_provider.hpp"
 
-#include <openssl/hmac.h>
-
 #include <algorithm>
-#include <array>
-#include <iomanip>
 #include <regex>
 
 namespace quadrille {
@@ -68,12 +63,6 @@ class ReleasedLaundry : public ReleasedSystem {
     EXPECT_NE(paid.find("FinishCharge"), paid.rfind("FinishCharge")) << paid;
     EXPECT_THAT(rerun({"case", "run", "--strict", released(7, "closed.case")}), HasSubstr("withdraw"));
     rerun({"case", "vary", released(7, "paid.case"), "--twice", "PaymentNotice"});
-  }
-
-  void create_the_stream_for_copies() const {
-    const jetstream::ServerApi api({.url = nats_url(), .client_name = "tester"});
-    EXPECT_THAT(api.answer({"$JS.API.STREAM.CREATE.BOOKS", {}, R"({"name": "BOOKS", "subjects": ["books.>"]})"}),
-                ::testing::Not(HasSubstr("error")));
   }
 
   void start_laundry(const std::filesystem::path& program) {
@@ -189,12 +178,6 @@ class ReleasedLaundry : public ReleasedSystem {
     EXPECT_THAT(causes, ElementsAre(::testing::Not(::testing::IsEmpty())));
   }
 
-  [[nodiscard]] std::vector<std::string> aggregates_of_listed_calls() const {
-    const auto listed = output_of(tool({"calls", "list", "--nats-url", nats_url(), "--format", "json"}));
-    const std::regex aggregate(R"re("aggregate": *"(\w+)")re");
-    return {std::sregex_token_iterator(listed.begin(), listed.end(), aggregate, 1), std::sregex_token_iterator()};
-  }
-
   std::string events_of_till(const std::string& key) {
     return sql("till", "SELECT type FROM quadrille.events WHERE key = '" + key +
                            "' AND category <> 'supervision' ORDER BY version");
@@ -211,15 +194,6 @@ class ReleasedLaundry : public ReleasedSystem {
     return Mock::reply(200, answer.dump());
   }
 
-  static std::string signature_of(const std::string& body) {
-    std::array<unsigned char, 32> digest{};
-    HMAC(EVP_sha256(), signing_key.data(), static_cast<int>(signing_key.size()),
-         reinterpret_cast<const unsigned char*>(body.data()), body.size(), digest.data(), nullptr);
-    std::ostringstream hex;
-    for (const unsigned char byte : digest) hex << std::hex << std::setw(2) << std::setfill('0') << int{byte};
-    return hex.str();
-  }
-
   [[nodiscard]] int post(const std::string& name, const std::string& path, const httplib::Headers& headers,
                          const std::string& body, const char* type = "application/json") const {
     const auto response = client(name).Post(path, headers, body, type);
@@ -230,12 +204,7 @@ class ReleasedLaundry : public ReleasedSystem {
   [[nodiscard]] int notify(const std::string& order, const std::string& outcome) const {
     const auto body =
         "id=new-" + order + "&charge=ch_" + order + "&result=ok&outcome=" + outcome + "&coins[0]=five&coins[1]=one";
-    return post("till", "/bank", {{"Signature", signature_of(body)}}, body, "application/x-www-form-urlencoded");
-  }
-
-  void operate(const std::string& name, std::vector<std::string> arguments) const {
-    arguments.insert(arguments.end(), {"--participant", name, "--why", "it is cleared up", "--nats-url", nats_url()});
-    output_of(tool(std::move(arguments)));
+    return post("till", "/bank", {{"Signature", hex_signature(signing_key, body)}}, body, "application/x-www-form-urlencoded");
   }
 
   Mock providers_;

@@ -17,21 +17,15 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// 0.5.0 stores a backlog only once it fills half of the consumer's window.
-constexpr const char* small_ack_window = R"(
-  accounts { shop { jetstream { max_ack_pending: 64 }, users: [{ user: shop }] } }
-  no_auth_user: shop)";
-
 /// An order's id begins with the treatment that it gets.
 class PendingUpgrade {
  public:
   explicit PendingUpgrade(const fs::path& old)
-      : old_programs_(old / "build/dev/bin"),
-        bank_([this](const auto& request, auto& response) { amend_answer(request, response); }),
+      : bank_([this](const auto& request, auto& response) { amend_answer(request, response); }),
         rollout_([this](const fs::path& folder) { return services(folder); },
-                 collect_card_migrations(old, migrations_.path()), small_ack_window) {
+                 card_releases(old, migrations_.path())) {
     rollout_.column("shipping", "UPDATE stock SET count = 1000000 WHERE item = 'book'");
-    for (const int instance : {0, 1}) rollout_.start(instance, old_programs_);
+    rollout_.start_old_instances();
     for (const auto* name : {"order", "payment"}) urls_[name] = "http://" + rollout_.system().http(name);
   }
 
@@ -41,7 +35,7 @@ class PendingUpgrade {
       for (; !is_over; std::this_thread::sleep_for(std::chrono::milliseconds(250))) place("usual");
     });
     try {
-      switch_versions();
+      upgrade();
       is_over = true;
       customers.get();
       finish();
@@ -60,18 +54,12 @@ class PendingUpgrade {
  private:
   enum class Bank : std::uint8_t { healthy, selective, away };
 
-  /// The instance that has run longer holds the only partition, and so stores the messages.
-  void switch_versions() {
+  void upgrade() {
+    rollout_.deploy(root() / "contracts/card");
+    rollout_.upgrade("order");
     store_messages();
-    rollout_.prepare(root() / "migrations/card", root() / "contracts/card");
-    hand_over("from old instances to new ones", {0, 1}, binaries());
-    store_messages();
-    hand_over("from new instances to old ones", {0, 1}, old_programs_);
-    store_messages();
-    hand_over("from old instances to both versions", {0}, binaries());
-    rollout_.replace(1, old_programs_);
-    store_messages();
-    hand_over("from a new instance to both versions", {0}, binaries());
+    upgrade_payment();
+    rollout_.upgrade("shipping");
   }
 
   [[nodiscard]] std::vector<dev::ServiceSpec> services(const fs::path& folder) const {
@@ -138,7 +126,6 @@ class PendingUpgrade {
     return std::stoi(rollout_.column(participant, "SELECT count(*) FROM " + rows).at(0));
   }
 
-  /// The condition may only use the columns that both versions have.
   void await_stored(const std::string& condition) {
     require("a message is pending with " + condition,
             [&] { return count("payment", "quadrille.waiting WHERE " + condition) > 0; });
@@ -169,11 +156,11 @@ class PendingUpgrade {
   }
 
   /// The bank is away until the instances are replaced, so no message is handled before.
-  void hand_over(const std::string& phase, std::initializer_list<int> instances, const fs::path& programs) {
+  void upgrade_payment() {
     const std::set<std::string> wanted{"event/call", "event/provider", "event/retry",         "event/retry/parked",
                                        "event/time", "event/turn",     "notice/retry/parked", "notice/saga"};
     std::map<std::string, int> stored;
-    require("all kinds of messages are pending, in the phase: " + phase, [&] {
+    require("all kinds of messages are pending", [&] {
       stored.clear();
       for (const auto& name : rollout_.column(
                "payment",
@@ -181,12 +168,12 @@ class PendingUpgrade {
         ++stored[name];
       return std::ranges::all_of(wanted, [&](const auto& name) { return stored.contains(name); });
     });
-    std::cout << phase << ": " << nlohmann::json(stored) << std::endl;
-    for (const int instance : instances) rollout_.replace(instance, programs);
+    std::cout << "pending before the upgrade: " << nlohmann::json(stored) << std::endl;
+    rollout_.upgrade("payment");
     bank_state_ = Bank::healthy;
     rollout_.column("payment", "ALTER TABLE payments DROP CONSTRAINT bookable");
     const auto parked = rollout_.column("payment", "SELECT message_id FROM quadrille.waiting WHERE state = 4");
-    if (parked.size() != 2) throw std::runtime_error("the switch has changed the number of parked messages");
+    if (parked.size() != 2) throw std::runtime_error("the upgrade has changed the number of parked messages");
     for (const auto& id : parked)
       Rollout::operate({"parked", "retry", "--participant", "payment", "--message", id, "--why", "repaired",
                         "--nats-url", rollout_.system().nats().url()});
@@ -229,7 +216,6 @@ class PendingUpgrade {
     std::cout << orders_ << " sagas audited\n";
   }
 
-  const fs::path old_programs_;
   const std::string webhook_key_ = new_uuid();
   const embedded::TemporaryFolder migrations_;
   std::atomic<Bank> bank_state_ = Bank::healthy;

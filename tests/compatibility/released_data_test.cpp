@@ -48,6 +48,10 @@ TEST_F(ReleasedShop, MigratesAndCompletesTheFiveSagasInFlight) {
   for (const auto& name : participants) start(name, {binaries() / ("shop-" + name)});
   const auto tracker = restore_and_start_tracker();
 
+  // Two authorisations have failed before. Format 1 has no record of their calls, so the migration has parked them.
+  ASSERT_TRUE(eventually([&] { return count_events("order", "OrderConfirmed") == "17\n"; })) << log();
+  EXPECT_EQ(sql("payment", "SELECT step, state FROM quadrille.waiting"), "Authorize|4\nAuthorize|4\n");
+  operate("payment", {"parked", "retry", "--all", "--reason", "without call records"});
   ASSERT_TRUE(eventually([&] { return count_events("order", "OrderConfirmed") == "19\n"; })) << log();
   EXPECT_EQ(count_events("order", "OrderRejected"), "4\n");
   EXPECT_EQ(count_events("payment", "PaymentCaptured"), "19\n");

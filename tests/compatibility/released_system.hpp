@@ -1,6 +1,7 @@
 #pragma once
 
 #include "jetstream/jetstream_broker.hpp"
+#include "jetstream/server_api.hpp"
 #include "local_servers/embedded/nats_server.hpp"
 #include "local_servers/embedded/probe.hpp"
 #include "support/eventually.hpp"
@@ -10,9 +11,13 @@
 #include <gmock/gmock.h>
 #include <httplib.h>
 #include <nlohmann/json.hpp>
+#include <openssl/hmac.h>
 
+#include <array>
 #include <fstream>
+#include <iomanip>
 #include <memory>
+#include <regex>
 #include <set>
 #include <sstream>
 #include <stdexcept>
@@ -27,6 +32,15 @@ inline std::string output_of(const Answer& answer) {
   if (answer.exit_code != 0)
     throw std::runtime_error("exit code " + std::to_string(answer.exit_code) + ":\n" + answer.output);
   return answer.output;
+}
+
+inline std::string hex_signature(std::string_view key, const std::string& body) {
+  std::array<unsigned char, 32> digest{};
+  HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), reinterpret_cast<const unsigned char*>(body.data()),
+       body.size(), digest.data(), nullptr);
+  std::ostringstream hex;
+  for (const unsigned char byte : digest) hex << std::hex << std::setw(2) << std::setfill('0') << int{byte};
+  return hex.str();
 }
 
 /// A line in the file of a released program's card provider.
@@ -48,6 +62,24 @@ inline std::set<CardRequest> card_requests(const std::filesystem::path& file) {
   return requests;
 }
 
+/// Reruns a case whose `Refund` has asked for the calls of another step, which no current program can repeat. Every
+/// other step must be checked, and the same.
+inline void expect_all_but_the_refund_to_be_the_same(const std::string& file, const std::vector<std::string>& names,
+                                                     const std::string& program) {
+  EXPECT_THAT(output_of(tool({"case", "show", "--effects", file})), ::testing::HasSubstr("calls(Charge)"));
+  std::vector<std::string> arguments{"case", "run", "--format=json", file};
+  for (const auto& name : names) arguments.push_back("--participant=" + name + "=" + program);
+  const auto answer = tool(arguments);
+  std::vector<std::string> others;
+  std::istringstream lines(answer.output);
+  for (std::string line; std::getline(lines, line);)
+    for (const auto& run : nlohmann::json::parse(line).value("run", nlohmann::json::array())) {
+      const std::string verdict = run.at("verdict");
+      if (verdict != "SAME") others.push_back(run.value("step", "") + " " + verdict);
+    }
+  EXPECT_THAT(others, ::testing::ElementsAre("Refund NOT_RECORDED")) << answer.output;
+}
+
 /// Servers with the data of one released format, and programs that run on them.
 class ReleasedSystem : public ::testing::Test {
  protected:
@@ -56,9 +88,13 @@ class ReleasedSystem : public ::testing::Test {
     load("postgres", "roles.sql");
   }
 
-  void restore_participant(const std::string& name) {
+  void load_participant(const std::string& name) {
     sql("postgres", "CREATE DATABASE \"" + name + "\"");
     load(name, name + ".sql.gz");
+  }
+
+  void restore_participant(const std::string& name) {
+    load_participant(name);
     // Makes the run independent of the date: retries are due, leases have expired, and no timeout races the steps.
     sql(name,
         "UPDATE quadrille.deadlines SET due_at = now() + interval '1 day';"
@@ -185,6 +221,23 @@ class ReleasedSystem : public ::testing::Test {
       const auto response = httplib::Client(address).Get("/ready");
       return response && response->status == 200;
     });
+  }
+
+  void operate(const std::string& name, std::vector<std::string> arguments) const {
+    arguments.insert(arguments.end(), {"--participant", name, "--why", "it is cleared up", "--nats-url", nats_url()});
+    output_of(tool(std::move(arguments)));
+  }
+
+  void create_the_stream_for_copies() const {
+    const jetstream::ServerApi api({.url = nats_url(), .client_name = "tester"});
+    EXPECT_THAT(api.answer({"$JS.API.STREAM.CREATE.BOOKS", {}, R"({"name": "BOOKS", "subjects": ["books.>"]})"}),
+                ::testing::Not(::testing::HasSubstr("error")));
+  }
+
+  [[nodiscard]] std::multiset<std::string> aggregates_of_listed_calls() const {
+    const auto listed = output_of(tool({"calls", "list", "--nats-url", nats_url(), "--format", "json"}));
+    const std::regex aggregate(R"re("aggregate": *"([\w-]+)")re");
+    return {std::sregex_token_iterator(listed.begin(), listed.end(), aggregate, 1), std::sregex_token_iterator()};
   }
 
   /// Waits until an event of the aggregate has this type and contains the text.

@@ -20,7 +20,7 @@ namespace fs = std::filesystem;
 class RollingUpgrade {
  public:
   explicit RollingUpgrade(const fs::path& old)
-      : old_programs_(old / "build/dev/bin"), rollout_(shop::shop_services, old / "migrations") {
+      : rollout_(shop::shop_services, {old / "build/dev/bin", old / "migrations", root() / "migrations"}) {
     for (auto& [name, cents] : opening_.cents_by_customer) cents *= cents > 100'00 ? 10'000 : 1;
     for (auto& [name, pieces] : opening_.pieces_by_item) pieces *= pieces > 5 ? 10'000 : 1;
     shop::open_shop(system_, opening_);
@@ -28,7 +28,7 @@ class RollingUpgrade {
 
   /// Returns what went wrong.
   std::vector<std::string> run() {
-    for (const int instance : {0, 1}) rollout_.start(instance, old_programs_);
+    rollout_.start_old_instances();
     std::deque<shop::Load> loads;
     for (int client = 0; client < 4; ++client) loads.emplace_back(system_, opening_, client, client % 2);
     std::atomic<bool> over = false;
@@ -56,18 +56,11 @@ class RollingUpgrade {
  private:
   void upgrade() {
     observe("old instances");
-    rollout_.prepare(root() / "migrations", "tests/contracts/shop");
-    observe("old instances on the new schema");
-    rollout_.replace(0, binaries());
-    observe("old and new instances");
-    // From 0.3.0 on, a deployment starts with one partition. A new instance gets it only when the old one stops.
-    rollout_.replace(1, old_programs_);
-    observe("new instances beside restarted old ones");
-    rollout_.replace(0, old_programs_);
-    observe("rolled back");
-    rollout_.replace(1, binaries());
-    rollout_.replace(0, binaries());
-    observe("new instances");
+    rollout_.deploy(root() / "tests/contracts/shop");
+    for (const auto& service : system_.services()) {
+      rollout_.upgrade(service.participant);
+      observe(service.participant + " is upgraded");
+    }
   }
 
   /// Sagas have to end in every phase, and no instance may stop or park a message.
@@ -88,7 +81,6 @@ class RollingUpgrade {
         faults_.push_back(phase + ": " + service.participant + " parked a message: " + message.reason);
   }
 
-  const fs::path old_programs_;
   Rollout rollout_;
   dev::System& system_ = rollout_.system();
   shop::Opening opening_ = shop::usual_opening();
@@ -101,11 +93,11 @@ class RollingUpgrade {
 int main(int argc, char** argv) {
   try {
     const std::string example = argc == 3 ? argv[1] : "";
-    if (example != "shop" && example != "card" && example != "audited-card" && example != "pending")
-      throw std::runtime_error("usage: rolling-upgrade shop|card|audited-card|pending OLD_TREE");
+    if (example != "shop" && example != "card" && example != "pending")
+      throw std::runtime_error("usage: rolling-upgrade shop|card|pending OLD_TREE");
     const auto faults = example == "shop"      ? quadrille::RollingUpgrade(argv[2]).run()
                         : example == "pending" ? quadrille::upgrade_pending(argv[2])
-                                               : quadrille::upgrade_card(argv[2], example == "audited-card");
+                                               : quadrille::upgrade_card(argv[2]);
     for (const auto& fault : faults) std::cout << fault << "\n";
     return faults.empty() ? 0 : 1;
   } catch (const std::exception& error) {

@@ -7,9 +7,13 @@
 
 #include <pqxx/pqxx>
 
+#include <algorithm>
+#include <array>
 #include <chrono>
+#include <csignal>
 #include <filesystem>
 #include <functional>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <vector>
@@ -20,24 +24,22 @@ inline void require(const std::string& what, const std::function<bool()>& condit
   if (!eventually(condition)) throw std::runtime_error("waited in vain until " + what);
 }
 
-/// Copies the migrations of the card example and of the framework from `tree` into `folder`, and returns that.
-inline std::filesystem::path collect_card_migrations(const std::filesystem::path& tree,
-                                                     const std::filesystem::path& folder) {
-  std::filesystem::copy(tree / "services/card/migrations", folder, std::filesystem::copy_options::recursive);
-  std::filesystem::copy(tree / "migrations/framework", folder / "framework");
-  return folder;
-}
-
-/// Real servers, and instances that each run the programs of an earlier release or of this tree.
+/// Real servers, and two instances of each participant, which begin with the programs of the released tree.
 class Rollout {
  public:
-  /// `services` gets the folder in which the programs are looked up. The databases start with `old_migrations`.
-  Rollout(const std::function<std::vector<dev::ServiceSpec>(const std::filesystem::path&)>& services,
-          const std::filesystem::path& old_migrations, const std::string& nats_config = "")
-      : system_({.folder = folder_.path() / "system",
+  struct Releases {
+    std::filesystem::path old_programs;
+    std::filesystem::path old_migrations;
+    std::filesystem::path new_migrations;
+  };
+  using Services = std::function<std::vector<dev::ServiceSpec>(const std::filesystem::path&)>;
+
+  /// `services` gets the folder in which the programs are looked up.
+  Rollout(const Services& services, Releases releases)
+      : releases_(std::move(releases)),
+        system_({.folder = folder_.path() / "system",
                  .services = services(folder_.path()),
-                 .migrations = old_migrations,
-                 .nats_config = nats_config}) {}
+                 .migrations = releases_.old_migrations}) {}
 
   [[nodiscard]] dev::System& system() { return system_; }
 
@@ -49,30 +51,31 @@ class Rollout {
     return values;
   }
 
-  /// Runs `quadrille migrate` and `quadrille deploy` of this tree.
-  void prepare(const std::filesystem::path& migrations, const std::filesystem::path& contracts) {
-    for (const auto& service : system_.services())
-      operate({"migrate", "--participant", service.participant, "--migrations", migrations, "--database-url",
-               system_.owner_url(service.participant)});
+  void start_old_instances() {
+    for (const auto& service : system_.services()) start_instances(service.participant, releases_.old_programs);
+  }
+
+  void deploy(const std::filesystem::path& contracts) {
     operate({"deploy", contracts, "--nats-url", system_.nats().url()});
   }
 
-  void start(const dev::ServiceSpec& service, int instance, const std::filesystem::path& programs) {
-    std::filesystem::remove(service.program);
-    std::filesystem::create_symlink(std::filesystem::absolute(programs / service.program.filename()), service.program);
-    system_.start(service.participant, instance);
-    system_.await_ready(service.participant, instance);
-  }
-  void start(int instance, const std::filesystem::path& programs) {
-    for (const auto& service : system_.services()) start(service, instance, programs);
-  }
-
-  /// Stops an instance with SIGTERM unless it has ended, and starts it from these programs.
-  void replace(int instance, const std::filesystem::path& programs) {
-    for (const auto& service : system_.services()) {
-      system_.process(service.participant, instance).stop(std::chrono::seconds(60));
-      start(service, instance, programs);
-    }
+  /// Stops the participant's instances with `signal`, migrates its database, and starts the programs of this tree.
+  /// Throws if `migrate` runs beside an old instance, or if an old instance starts after it.
+  void upgrade(const std::string& participant, int signal = SIGTERM) {
+    if (const auto early = migrate(participant); early.output.find("still run") == std::string::npos)
+      throw std::runtime_error("migrate has not refused beside the old instances of " + participant + ":\n" +
+                               early.output);
+    for (const int instance : instances) system_.process(participant, instance).signal(signal);
+    for (const int instance : instances)
+      if (await_exit(participant, instance) != (signal == SIGTERM ? 0 : 128 + signal))
+        throw std::runtime_error("an old instance of " + participant + " did not end as expected");
+    if (signal == SIGKILL)
+      require("the leases of " + participant + " have expired", [&] {
+        return column(participant, "SELECT name FROM quadrille.leases WHERE expires_at > now()").empty();
+      });
+    if (const auto answer = migrate(participant); answer.exit_code != 0) throw std::runtime_error(answer.output);
+    require_old_program_to_stop(participant);
+    start_instances(participant, binaries());
   }
 
   /// Runs the tool of this tree, and throws if it fails.
@@ -81,8 +84,55 @@ class Rollout {
   }
 
  private:
+  static constexpr std::array instances{0, 1};
+
+  Answer migrate(const std::string& participant) {
+    return tool({"migrate", "--participant", participant, "--migrations", releases_.new_migrations, "--database-url",
+                 system_.owner_url(participant)});
+  }
+
+  std::optional<int> await_exit(const std::string& participant, int instance) {
+    return system_.process(participant, instance).wait(std::chrono::seconds(60));
+  }
+
+  /// Several participants may have one program, so each start chooses its release again.
+  void choose_programs(const std::string& participant, const std::filesystem::path& programs) {
+    const auto& link = std::ranges::find(system_.services(), participant, &dev::ServiceSpec::participant)->program;
+    std::filesystem::remove(link);
+    std::filesystem::create_symlink(std::filesystem::absolute(programs / link.filename()), link);
+  }
+
+  void start_instances(const std::string& participant, const std::filesystem::path& programs) {
+    choose_programs(participant, programs);
+    for (const int instance : instances) {
+      system_.start(participant, instance);
+      system_.await_ready(participant, instance);
+    }
+  }
+
+  void require_old_program_to_stop(const std::string& participant) {
+    const auto* events = "SELECT count(*) FROM quadrille.events";
+    const auto before = column(participant, events);
+    choose_programs(participant, releases_.old_programs);
+    system_.start(participant);
+    const bool has_failed = await_exit(participant, 0).value_or(0) != 0;
+    const auto log = embedded::tail(system_.log(participant));
+    if (!has_failed || log.find("built with an earlier release") == std::string::npos)
+      throw std::runtime_error("the old program of " + participant + " is not stopped by the new schema:\n" + log);
+    if (column(participant, events) != before)
+      throw std::runtime_error("the old program of " + participant + " has recorded events on the new schema");
+  }
+
+  const Releases releases_;
   const embedded::TemporaryFolder folder_;
   dev::System system_;
 };
+
+/// The card example of the tree `old`, and of this one. Copies the old migrations into the empty `folder`.
+inline Rollout::Releases card_releases(const std::filesystem::path& old, const std::filesystem::path& folder) {
+  std::filesystem::copy(old / "services/card/migrations", folder, std::filesystem::copy_options::recursive);
+  std::filesystem::copy(old / "migrations/framework", folder / "framework");
+  return {old / "build/dev/bin", folder, root() / "migrations/card"};
+}
 
 }  // namespace quadrille

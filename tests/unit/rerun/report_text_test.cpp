@@ -202,11 +202,9 @@ TEST(WhatIfTally, GroupsEndingsByTheirFirstDifference) {
   tally.add_changed(saga("7", stopped_charge), {Kind::cannot_tell, "", "", "an answer"});
   tally.add_changed(saga("8", throwing_charge), {Kind::step_fails, "COMPLETED", "", "pay.Charge", true});
   tally.add_changed(saga("9", ""), {Kind::step_fails, "COMPLETED", "", "pay.Charge", false});
-  tally.add_changed(saga("10", ""), {Kind::step_fails, "COMPLETED", "", "pay.Charge"});
-  EXPECT_EQ(tally.as_text(), R"(1 of 11 sagas: COMPLETED -> fails in pay.Charge
-  key: 10
-1 of 11 sagas: COMPLETED -> fails in pay.Charge with a permanent error
-  key: 9
+  tally.add_changed(saga("10", ""), {Kind::step_fails, "COMPLETED", "", "pay.Charge", false});
+  EXPECT_EQ(tally.as_text(), R"(2 of 11 sagas: COMPLETED -> fails in pay.Charge with a permanent error
+  keys: 9, 10
 1 of 11 sagas: COMPLETED -> fails in pay.Charge with a temporary error
   key: 8
   first difference: pay.Charge on Placed: Paid -> an error

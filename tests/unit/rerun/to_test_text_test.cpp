@@ -94,7 +94,7 @@ Message recorded(const char* text) {
 }
 
 template <class Function>
-void expect_error(const std::string& text, const Function& run_step, const std::string& expected_kind = "") {
+void expect_error(const std::string& text, const Function& run_step, const std::string& expected_kind) {
   std::string error = "the step has not thrown";
   std::string kind = "temporary";
   try {
@@ -141,10 +141,10 @@ TEST_F(ToTestText, AcceptsANewErrorWithItsKind) {
               expecting("busy", ", \"temporary\""));
   EXPECT_THAT(body(ship("verdict: DIFFERENT error: 'no' error_is_temporary: false"), true),
               expecting("no", ", \"permanent\""));
-  EXPECT_THAT(body(ship("verdict: NEW_ERROR error: 'it is lost' effect { function: 'outside' argument: 'a' "
+  EXPECT_THAT(body(ship("verdict: NEW_ERROR error: 'it is lost' error_is_temporary: true effect { function: 'outside' argument: 'a' "
                         "exception: UNKNOWN_RESULT error: 'lost' }"),
                    true),
-              expecting(unknown_call_name, ""));
+              expecting(unknown_call_name, ", \"temporary\""));
   EXPECT_THAT(body(ship("verdict: NEW_ERROR error: 'no'") + "run { step: 'Later' key: '1' start: TIMER }", true),
               ::testing::EndsWith("// Later is left out, because it ran after that failure.\n"));
   EXPECT_THAT(body(ship("verdict: DIFFERENT error: 'x' stopped: true assumed: 'a rate'"), true),

@@ -303,7 +303,7 @@ std::string test_file(const std::string& saga_id, const std::vector<TestSource>&
       "message;\n}\n";
   text += R"(
 template <class Function>
-void expect_error(const std::string& text, const Function& run_step, const std::string& expected_kind = "") {
+void expect_error(const std::string& text, const Function& run_step, const std::string& expected_kind) {
   std::string error = "the step has not thrown";
   std::string kind = "temporary";
   try {

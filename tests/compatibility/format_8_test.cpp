@@ -1,0 +1,383 @@
+// The data and the program of format 8: every kind of pending message, timer, withdrawal and command retry in flight.
+#include "compatibility/released_system.hpp"
+#include "support/mock_provider.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <iterator>
+
+namespace quadrille {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::UnorderedElementsAre;
+
+const std::vector<std::string> printshop_services{"desk", "till", "press", "kiosk", "cashier", "stock"};
+constexpr int printshop_events = 157;
+constexpr const char* large_job = "9007199254740993";
+
+/// What must have happened in the end, with all that the sample has done. Each member is a list of words.
+struct PrintshopEntry {
+  std::string keys;
+  std::string events;
+  std::string cash_book{};
+  std::string applied_calls{};
+};
+
+std::vector<PrintshopEntry> printshop_ledger() {
+  const auto polls = [](int rounds) {
+    std::string events;
+    while (rounds-- > 0) events += " Deferred Woken";
+    return events;
+  };
+  const std::string sold = "Sold Charged Picked HandedOver";
+  const std::string voided = "Sold SoldOut Returned Voided";
+  return {{"1 4", "Accepted Billed Paid Printed Completed" + polls(1)},
+          {std::string("7 ") + large_job, "Accepted Billed Paid Printed Completed"},
+          {"5", "Accepted Billed Paid Printed Completed" + polls(7)},
+          {"6", "Accepted Billed Paid Abandoned Refunded Cancelled" + polls(9), "", "refunds"},
+          {"2", "Accepted Billed Abandoned Refunded Cancelled"},
+          {"3", "Accepted Billed Unpaid Cancelled"},
+          {"done failing paused unknown cut disputed queued unread rejected", sold, "charge", "charges"},
+          {"ahead checked turn gap", sold + " Pending", "charge payment", "charges"},
+          {"capture", sold + " Pending", "charge payment", "charges captures"},
+          {"first slow reminded stuck crashed", sold + " Pending Reminded", "charge reminder payment",
+           "charges reminders"},
+          {"owed unsure stubborn expired", voided + " Pending", "charge withdrawal", "charges withdrawals"},
+          {"refused", voided + " Pending", "charge", "charges"},
+          {"late", voided + " Pending ChargedLate LateChargeUndone", "charge withdrawal payment return",
+           "charges withdrawals returns"},
+          {"sold-out", voided + " Charged", "charge return", "charges returns"},
+          {"held", voided + " Charged BagSold BagBooked", "charge return bag", "charges returns"},
+          {"dropped", voided},
+          {"bag-1 bag-2", "BagSold BagBooked", "bag"},
+          {"tip-failed tip-unknown tip-cut tip-parked", "Tipped", "tip", "tips"},
+          {"payout-1 payout-2", "PaidOut", "payout"},
+          {"copied", "Asked Listed Priced Quoted"},
+          {"item", "Asked Listed Listed Priced Priced Quoted"}};
+}
+
+using Words = std::multiset<std::string>;
+using WordsByKey = std::map<std::string, Words>;
+
+Words words_in(const std::string& text) {
+  std::istringstream stream(text);
+  return {std::istream_iterator<std::string>(stream), {}};
+}
+
+WordsByKey ledger_column(std::string PrintshopEntry::* column) {
+  WordsByKey wanted;
+  for (const auto& entry : printshop_ledger())
+    for (const auto& key : words_in(entry.keys))
+      if (!(entry.*column).empty()) wanted[key] = words_in(entry.*column);
+  return wanted;
+}
+
+TEST(ReleasedPrintshopFiles, ArchiveAndCaseOpen) {
+  const auto archive = released(8, "printshop.qarc");
+  output_of(tool({"archive", "verify", archive}));
+  EXPECT_EQ(std::ranges::count(output_of(tool({"archive", "read", archive})), '\n'), printshop_events);
+  EXPECT_THAT(output_of(tool({"replay", large_job, "--archive", archive})), HasSubstr("Billed"));
+  EXPECT_THAT(output_of(tool({"case", "show", released(8, "printed.case")})), HasSubstr("refused"));
+}
+
+class ReleasedPrintshop : public ReleasedSystem {
+ protected:
+  ReleasedPrintshop() : ReleasedSystem(8) {
+    for (const auto& name : printshop_services) {
+      load_participant(name);
+      // Every stored time moves by the age of the sample. Then the waits for a retry or a provider are over, and so is
+      // the hour of the sale `expired`.
+      sql(name, R"(
+          DO $$ DECLARE one record; BEGIN
+            FOR one IN SELECT table_name, column_name FROM information_schema.columns
+                       WHERE table_schema = 'quadrille' AND data_type LIKE 'timestamp%'
+                         AND table_name IN ('waiting', 'deadlines', 'calls', 'idempotency_keys', 'attempts') LOOP
+              EXECUTE format('UPDATE quadrille.%I SET %I = %2$I + (now() - %L::timestamptz)', one.table_name,
+                             one.column_name, '2027-01-05 03:09:48+00');
+            END LOOP;
+          END $$;
+          UPDATE quadrille.waiting SET headers = decode(regexp_replace(encode(headers, 'escape'), '(?<=Keep-Until\\000).{19}',
+            to_char(now() AT TIME ZONE 'UTC' + interval '23 hours', 'YYYY-MM-DD"T"HH24:MI:SS')), 'escape');
+          UPDATE quadrille.leases SET expires_at = now();
+          UPDATE quadrille.waiting SET due_at = now() WHERE state = 1 AND waits_for <> 'saga';
+          UPDATE quadrille.deadlines SET due_at = now() WHERE step = 'Wake' OR step ~ ':(withdraw|resume)'
+            OR (step, key) IN (('Remind', 'reminded'), ('Remind', 'stuck'), ('Expire', 'expired')))");
+    }
+    std::ofstream(folder() / "signing") << signing_key;
+    std::ofstream(token_file()) << "the token of the released printshop";
+    providers_.answer_with([this](const auto& request) { return answer_as_providers(request); });
+  }
+
+  [[nodiscard]] std::string token_file() const { return folder() / "token"; }
+
+  void migrate_printshop(const std::string& name) {
+    migrate(name, {"--participant", name, "--migrations", released(8, "program/migrations")});
+  }
+
+  static void rerun_case(const std::string& file, const std::vector<std::string>& names, const std::string& program) {
+    std::vector<std::string> arguments{"case", "run", "--strict", released(8, file)};
+    for (const auto& name : names)
+      arguments.push_back(std::string("--participant=").append(name).append("=" + program));
+    output_of(tool(arguments));
+  }
+
+  /// Both polls are past 12 hops without their discount. The cashier keeps the limit under which its timers got stuck.
+  void start_printshop(const std::filesystem::path& program) {
+    const auto press = "127.0.0.1:" + std::to_string(embedded::free_port());
+    start_with_settings(program, {"desk", "till", "kiosk", "cashier", "stock"},
+                        {{"QUADRILLE_BANK_URL", providers_.url()},
+                         {"QUADRILLE_PRESS_URL", providers_.url()},
+                         {"QUADRILLE_CARDS_URL", providers_.url()},
+                         {"QUADRILLE_BANK_KEY_FILE", folder() / "signing"},
+                         {"QUADRILLE_CARDS_KEY_FILE", folder() / "signing"}},
+                        {"--max-hops=12", "--cashier.max-attempts=2", "--press.metrics-listen=" + press});
+    ASSERT_TRUE(becomes_ready("http://" + press));
+  }
+
+  void await_the_work_that_needs_no_input() {
+    for (const auto& sale : words_in("failing paused unknown cut queued unread rejected turn gap capture"))
+      ASSERT_TRUE(records("kiosk", sale, "HandedOver")) << sale;
+    for (const auto& sale : words_in("slow reminded stuck")) ASSERT_TRUE(records("cashier", sale, "Reminded")) << sale;
+    for (const auto& tip : words_in("tip-failed tip-unknown tip-cut"))
+      ASSERT_TRUE(records("cashier", tip, "Tipped")) << tip;
+    for (const auto& sale : words_in("sold-out expired dropped")) ASSERT_TRUE(records("kiosk", sale, "Voided")) << sale;
+    ASSERT_TRUE(records("cashier", "late", "LateChargeUndone"));
+    ASSERT_TRUE(records("desk", "5", "Completed"));
+    ASSERT_TRUE(records("desk", "6", "Cancelled"));
+    ASSERT_TRUE(eventually([&] {
+      return sql("cashier", "SELECT key FROM cash_book WHERE what = 'withdrawal' ORDER BY 1") ==
+             "expired\nlate\nowed\nstubborn\nunsure\n";
+    }));
+  }
+
+  void expect_the_other_work_to_wait() {
+    ASSERT_TRUE(eventually([&] { return put_off_inquiries_ >= 3; })) << "the payment of job 7 is not tried again";
+    auto events = events_by_key();
+    for (const auto& [key, types] : std::map<std::string, std::string>{{"7", "Accepted Billed"},
+                                                                       {"held", "Sold SoldOut BagSold"},
+                                                                       {"disputed", "Sold"},
+                                                                       {"checked", "Sold Pending"},
+                                                                       {"crashed", "Sold Pending"},
+                                                                       {"bag-1", "BagSold"},
+                                                                       {"bag-2", "BagSold"},
+                                                                       {"tip-parked", ""},
+                                                                       {"payout-2", ""},
+                                                                       {"item", "Asked Listed Listed Priced"}})
+      EXPECT_EQ(events[key], words_in(types)) << key;
+    eventually([&] { return aggregates_of_listed_calls().size() == 4; });
+    EXPECT_THAT(aggregates_of_listed_calls(), ElementsAre("disputed", "held", "refused", "tip-parked"));
+  }
+
+  void act_as_operator(const std::string& tracker) {
+    auto stuck = parked_messages();
+    for (const auto* name : {"held Charge", "ch_checked FinishCharge", "item Price", "side BookBag"})
+      operate(stuck.at(name).participant, {"parked", "retry", "--message", stuck.at(name).id});
+    std::ofstream(folder() / "payout.json") << R"({"id": "p2", "payout_id": "payout-2", "cents": 600})";
+    operate("cashier", {"parked", "retry", "--message", stuck.at("payout-2 ").id, "--payload", folder() / "payout.json"});
+    operate("till", {"parked", "discard", "--message", stuck.at("4 Confirm").id});
+    operate("cashier", {"calls", "settle", "ee4a90de-2026-5548-aaed-6c27744bafd8", "--answer",
+                        R"({"id": "ch_disputed", "status": "paid"})"});
+    output_of(
+        tool({"saga", "retry", "crashed", "--why", "it is repaired", "--tracker", tracker, "--token-file", token_file()}));
+    ASSERT_TRUE(records("cashier", "crashed", "Reminded"));
+  }
+
+  void act_as_providers_and_clients() {
+    puts_off_job_7_ = false;
+    for (const auto& sale : words_in("first slow reminded stuck crashed"))
+      notify("cashier", "/cards", {{"id", "new " + sale}, {"charge", "ch_" + sale}, {"status", "paid"}});
+    notify("cashier", "/cards", {{"id", "new refused"}, {"charge", "ch_refused"}, {"status", "failed"}});
+    // The id is known, so the body does not count.
+    notify("cashier", "/cards", {{"id", "paid-late"}, {"charge", "ch_done"}, {"status", "failed"}});
+    notify("till", "/bank",
+           {{"id", "new large"}, {"type", "paid"}, {"job_id", large_job}, {"receipt", "r-large"}, {"channel", "card"}});
+    EXPECT_EQ(send("kiosk", "/sell", "sale-ahead", {{"sale_id", "ahead"}, {"shelf", "front"}}), 201);
+    for (const auto& tip : words_in("tip-parked tip-failed tip-unknown tip-cut"))
+      EXPECT_EQ(send("cashier", "/tip", tip, {{"sale_id", tip}, {"cents", 50}}), 201) << tip;
+  }
+
+  void expect_the_events_and_the_cash_book() {
+    const auto wanted = ledger_column(&PrintshopEntry::events);
+    eventually([&] { return events_by_key() == wanted; });
+    for (const auto& name : printshop_services)
+      EXPECT_TRUE(eventually([&] { return sql(name, "SELECT reason FROM quadrille.waiting").empty(); })) << name;
+    EXPECT_EQ(events_by_key(), wanted);
+    WordsByKey book;
+    add_pairs(sql("cashier", "SELECT key || ' ' || what FROM cash_book"), book);
+    EXPECT_EQ(book, ledger_column(&PrintshopEntry::cash_book));
+    EXPECT_THAT(aggregates_of_listed_calls(), ::testing::IsEmpty());
+  }
+
+  /// A provider applies each key once, also if its answer was lost.
+  void expect_the_calls() const {
+    std::set<Call> stored;
+    std::set<Call> applied;
+    std::ifstream file(released(8, "provider.txt"));
+    Call earlier;
+    for (std::string status; file >> status >> earlier.key >> earlier.path >> earlier.body;) {
+      stored.insert(earlier);
+      if (status == "200" || status == "502" || status == "-") applied.insert(earlier);
+    }
+    Words repeated;
+    for (const auto& request : providers_.requests()) {
+      const Call call{request.header("idempotency-key"), path_of(request), request.body};
+      if (call.key.empty()) continue;
+      if (stored.contains(call)) repeated.insert(call.path + " " + call.subject());
+      applied.insert(call);
+    }
+    EXPECT_THAT(repeated, ElementsAre("/captures capture", "/charges cut", "/charges paused", "/charges unknown",
+                                      "/reminders reminded", "/returns late", "/returns sold-out", "/tips tip-cut",
+                                      "/tips tip-unknown", "/withdrawals owed", "/withdrawals unsure"));
+    WordsByKey found;
+    for (const auto& call : applied) found[call.subject()].insert(call.path.substr(1));
+    EXPECT_EQ(found, ledger_column(&PrintshopEntry::applied_calls));
+  }
+
+  /// Bags, tips and payouts belong to no saga.
+  static void expect_every_saga_to_have_ended(const std::string& tracker) {
+    std::map<std::string, std::string> ends;
+    for (const auto& [key, events] : ledger_column(&PrintshopEntry::events)) {
+      if (!events.contains("Accepted") && !events.contains("Sold") && !events.contains("Asked")) continue;
+      ends[key] = events.contains("Cancelled") || events.contains("Voided") ? "CANCELLED" : "COMPLETED";
+    }
+    std::map<std::string, std::string> states;
+    eventually([&] {
+      const auto response = httplib::Client(tracker).Get("/api/summaries?limit=1000");
+      const auto page = nlohmann::json::parse(response ? response->body : "{}");
+      for (const auto& saga : page.value("sagas", nlohmann::json::array()))
+        if (!saga.value("saga", "").empty()) states[saga.at("key")] = saga.at("state");
+      return states == ends;
+    });
+    EXPECT_EQ(states, ends);
+  }
+
+ private:
+  using Mock = support::MockProvider;
+  static constexpr std::string_view signing_key = "the key of all webhooks.";
+
+  struct Call {
+    std::string key;
+    std::string path;
+    std::string body;
+    auto operator<=>(const Call&) const = default;
+
+    /// The sale, or the job of the receipt.
+    [[nodiscard]] std::string subject() const {
+      const auto json = nlohmann::json::parse(body);
+      return json.contains("sale") ? json.value("sale", "") : json.value("receipt", "r").substr(1);
+    }
+  };
+
+  struct Parked {
+    std::string participant;
+    std::string id;
+  };
+
+  static std::string path_of(const Mock::Request& request) { return request.line().substr(request.line().find('/')); }
+
+  /// They accept everything, but the charge of `ahead` is pending, and job 6 is never printed.
+  Mock::Reply answer_as_providers(const Mock::Request& request) {
+    const auto body = nlohmann::json::parse(request.body.empty() ? "{}" : request.body);
+    if (puts_off_job_7_ && body.value("receipt", "") == "r7") {
+      ++put_off_inquiries_;
+      return Mock::reply(429, "{}", "Retry-After: 1\r\n");
+    }
+    const auto sale = body.value("sale", "");
+    std::string status = path_of(request) == "/jobs/6" ? "queued" : "printed";
+    if (path_of(request) == "/charges") status = sale == "ahead" ? "pending" : "paid";
+    const nlohmann::json answer{{"id", "ch_" + sale}, {"cents", 900}, {"status", status}, {"ask_again_ms", 200}};
+    return Mock::reply(200, answer.dump());
+  }
+
+  void notify(const std::string& name, const std::string& path, const nlohmann::json& notice) const {
+    const auto body = notice.dump();
+    const auto response =
+        client(name).Post(path, {{"Signature", hex_signature(signing_key, body)}}, body, "application/json");
+    EXPECT_EQ(response ? response->status : 0, 200) << body;
+  }
+
+  /// By key and step.
+  [[nodiscard]] std::map<std::string, Parked> parked_messages() const {
+    std::map<std::string, Parked> found;
+    for (const auto& one :
+         nlohmann::json::parse(output_of(tool({"parked", "list", "--format=json", "--nats-url", nats_url()}))))
+      found[one.value("key", "") + " " + one.value("step", "")] = {one.at("participant"), one.at("message_id")};
+    return found;
+  }
+
+  static void add_pairs(const std::string& lines, WordsByKey& found) {
+    std::istringstream stream(lines);
+    for (std::string key, word; stream >> key >> word;) found[key].insert(word);
+  }
+
+  /// The events of a shelf name their sale in the field that follows their key.
+  WordsByKey events_by_key() {
+    WordsByKey found;
+    for (const auto& name : printshop_services)
+      add_pairs(sql(name, R"(
+          SELECT CASE source WHEN 'stock' THEN convert_from(substring(payload FROM get_byte(payload, 1) + 5
+                                                            FOR get_byte(payload, get_byte(payload, 1) + 3)), 'UTF8')
+                 ELSE key END || ' ' || regexp_replace(type, '.*\.', '')
+          FROM quadrille.events WHERE category <> 'supervision')"),
+                found);
+    return found;
+  }
+
+  std::atomic<bool> puts_off_job_7_ = true;
+  std::atomic<int> put_off_inquiries_ = 0;
+  Mock providers_;
+};
+
+TEST_F(ReleasedPrintshop, MigratesWithoutChangingRows) {
+  const auto rows = select_rows(
+      {{"applied", "consumer, category, key, version"},
+       {"arrivals", "join_id, slot, saga_id, trigger"},
+       {"attempts", "key, job, starts, blame, crashes"},
+       {"calls", "saga_id, name, step, request, answer, status, thrown, stage, first_sent_at"},
+       {"deadlines", "id, step, key, due_at, attempts"},
+       {"events", "id, type, category, key, version, saga_id, traceparent, recorded_at, payload"},
+       {"idempotency_keys", "scope, key, status, response"},
+       {"step_records", "saga_id, record"},
+       {"waiting", "message_id, state, reason, due_at, payload, kind, saga_id, aggregate, waits_for, awaited"}});
+  for (const auto& name : printshop_services) {
+    const auto before = sql(name, rows);
+    ASSERT_NE(before, "");
+    migrate_printshop(name);
+    EXPECT_EQ(sql(name, rows), before) << name;
+  }
+}
+
+// One test does all that needs the program, so that it is built once.
+TEST_F(ReleasedPrintshop, ProgramBuildsRerunsItsCasesAndEndsAllWorkInFlight) {
+#ifdef QUADRILLE_SANITIZED
+  GTEST_SKIP() << "the project is built without sanitizers and could not link";
+#endif
+  const auto programs = build_program(project_toolchain());
+  output_of(run({programs / "printshop_test"}));
+  rerun_case("printed.case", {"desk", "till", "press"}, programs / "printshop");
+  rerun_case("dropped.case", {"kiosk", "cashier", "stock"}, programs / "printshop");
+
+  for (const auto& name : printshop_services) migrate_printshop(name);
+  restore_jetstream();
+  EXPECT_EQ(std::ssize(payloads("EVT", "evt.>")), printshop_events);
+  create_the_stream_for_copies();
+  const auto tracker = restore_and_start_tracker({"--token-file", token_file()});
+  ASSERT_NO_FATAL_FAILURE(start_printshop(programs / "printshop")) << log();
+  ASSERT_NO_FATAL_FAILURE(await_the_work_that_needs_no_input()) << log();
+  ASSERT_NO_FATAL_FAILURE(expect_the_other_work_to_wait()) << log();
+  ASSERT_NO_FATAL_FAILURE(act_as_operator(tracker)) << log();
+  act_as_providers_and_clients();
+
+  expect_the_events_and_the_cash_book();
+  expect_the_calls();
+  expect_every_saga_to_have_ended(tracker);
+  std::vector<std::string> quotes;
+  for (const auto& copy : payloads("BOOKS", "books.>")) quotes.push_back(nlohmann::json::parse(copy).at("sale_id"));
+  EXPECT_THAT(quotes, UnorderedElementsAre("copied", "item"));
+  EXPECT_EQ(get_json("desk", "/completed/7").at("inks").size(), 5U) << "the stored row of the job has an array";
+}
+
+}  // namespace
+}  // namespace quadrille
