@@ -227,11 +227,6 @@ class ReleasedTheatre : public ReleasedSystem {
                 nlohmann::json{{"order_id", order}, {"reason", "other plans"}}.dump());
   }
 
-  void operate(const std::string& name, std::vector<std::string> arguments) const {
-    arguments.insert(arguments.end(), {"--participant", name, "--why", "it is cleared up", "--nats-url", nats_url()});
-    output_of(tool(std::move(arguments)));
-  }
-
   std::string events_of_till(const std::string& key) {
     return sql("till", "SELECT type FROM quadrille.events WHERE key = '" + key +
                            "' AND category <> 'supervision' ORDER BY version");

@@ -66,7 +66,7 @@ inline std::set<CardRequest> card_requests(const std::filesystem::path& file) {
 /// other step must be checked, and the same.
 inline void expect_all_but_the_refund_to_be_the_same(const std::string& file, const std::vector<std::string>& names,
                                                      const std::string& program) {
-  EXPECT_THAT(output_of(tool({"case", "show", "--effects", file})), ::testing::HasSubstr("calls(Charge)"));
+  EXPECT_THAT(output_of(tool({"case", "show", file})), ::testing::HasSubstr("calls(Charge)"));
   std::vector<std::string> arguments{"case", "run", "--format=json", file};
   for (const auto& name : names) arguments.push_back("--participant=" + name + "=" + program);
   const auto answer = tool(arguments);
