@@ -61,7 +61,8 @@ std::map<std::string, std::string> PostgresDeployments::note_durables(const std:
 
 void PostgresDeployments::note_version(std::string_view consumer, std::string_view fingerprint,
                                        std::span<const std::string> types) {
-  session_.run(note_running, {std::string(consumer), std::string(fingerprint), array_of(types), std::string(needed_migration)});
+  session_.run(note_running,
+               {std::string(consumer), std::string(fingerprint), array_of(types), std::string(needed_migration)});
 }
 
 std::set<std::string> PostgresDeployments::newer_types(std::string_view consumer, std::string_view fingerprint) {

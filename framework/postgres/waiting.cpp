@@ -79,10 +79,12 @@ constexpr const char* due_retries = R"(
   ORDER BY w.due_at AT TIME ZONE 'UTC' LIMIT $3::bigint / 2 FOR UPDATE OF w SKIP LOCKED)";
 
 // The index waiting_left_types has only these two kinds. The last condition is PassedMessage::holds_up().
-constexpr const char* kept_messages_and_followers = R"(
+constexpr const char* kept_messages_and_followers =
+    R"(
   SELECT * FROM quadrille.waiting w
   WHERE w.consumer || '' = $1 AND w.left_type <> '' AND w.kind NOT IN ('item', 'aside') AND w.left_type = ANY ($4::text[])
-    AND (w.state = )" STATE_PARKED R"() IS FALSE AND w.step <> ALL ($5::text[]) AND (w.kind <> 'follower' OR w.step <> ALL ($7::text[]))
+    AND (w.state = )" STATE_PARKED
+    R"() IS FALSE AND w.step <> ALL ($5::text[]) AND (w.kind <> 'follower' OR w.step <> ALL ($7::text[]))
     AND ((w.attempts = 0 AND w.kind <> 'follower') OR w.due_at <= to_timestamp($2::bigint / 1000000.0))
     AND w.message_id NOT IN (SELECT unnest($6::text[]))
     AND NOT EXISTS (SELECT FROM quadrille.waiting p

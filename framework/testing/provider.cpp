@@ -40,8 +40,7 @@ void FakeProvider::finish(const std::string& charge_id, bool is_paid) {
   const std::scoped_lock lock(mutex_);
   auto* charge = find_entry(charge_id);
   if (charge == nullptr) throw std::runtime_error("finish: the provider has no charge with the id '" + charge_id + "'");
-  if (charge->status == Status::pending)
-    charge->status = is_paid ? Status::applied : Status::failed;
+  if (charge->status == Status::pending) charge->status = is_paid ? Status::applied : Status::failed;
 }
 
 FakeProvider::Status FakeProvider::status(const std::string& id) const {

@@ -204,7 +204,8 @@ class ReleasedLaundry : public ReleasedSystem {
   [[nodiscard]] int notify(const std::string& order, const std::string& outcome) const {
     const auto body =
         "id=new-" + order + "&charge=ch_" + order + "&result=ok&outcome=" + outcome + "&coins[0]=five&coins[1]=one";
-    return post("till", "/bank", {{"Signature", hex_signature(signing_key, body)}}, body, "application/x-www-form-urlencoded");
+    return post("till", "/bank", {{"Signature", hex_signature(signing_key, body)}}, body,
+                "application/x-www-form-urlencoded");
   }
 
   Mock providers_;

@@ -33,29 +33,29 @@ std::vector<PrintshopEntry> printshop_ledger() {
   };
   const std::string sold = "Sold Charged Picked HandedOver";
   const std::string voided = "Sold SoldOut Returned Voided";
-  return {{"1 4", "Accepted Billed Paid Printed Completed" + polls(1)},
-          {std::string("7 ") + large_job, "Accepted Billed Paid Printed Completed"},
-          {"5", "Accepted Billed Paid Printed Completed" + polls(7)},
-          {"6", "Accepted Billed Paid Abandoned Refunded Cancelled" + polls(9), "", "refunds"},
-          {"2", "Accepted Billed Abandoned Refunded Cancelled"},
-          {"3", "Accepted Billed Unpaid Cancelled"},
-          {"done failing paused unknown cut disputed queued unread rejected", sold, "charge", "charges"},
-          {"ahead checked turn gap", sold + " Pending", "charge payment", "charges"},
-          {"capture", sold + " Pending", "charge payment", "charges captures"},
-          {"first slow reminded stuck crashed", sold + " Pending Reminded", "charge reminder payment",
-           "charges reminders"},
-          {"owed unsure stubborn expired", voided + " Pending", "charge withdrawal", "charges withdrawals"},
-          {"refused", voided + " Pending", "charge", "charges"},
-          {"late", voided + " Pending ChargedLate LateChargeUndone", "charge withdrawal payment return",
-           "charges withdrawals returns"},
-          {"sold-out", voided + " Charged", "charge return", "charges returns"},
-          {"held", voided + " Charged BagSold BagBooked", "charge return bag", "charges returns"},
-          {"dropped", voided},
-          {"bag-1 bag-2", "BagSold BagBooked", "bag"},
-          {"tip-failed tip-unknown tip-cut tip-parked", "Tipped", "tip", "tips"},
-          {"payout-1 payout-2", "PaidOut", "payout"},
-          {"copied", "Asked Listed Priced Quoted"},
-          {"item", "Asked Listed Listed Priced Priced Quoted"}};
+  return {
+      {"1 4", "Accepted Billed Paid Printed Completed" + polls(1)},
+      {std::string("7 ") + large_job, "Accepted Billed Paid Printed Completed"},
+      {"5", "Accepted Billed Paid Printed Completed" + polls(7)},
+      {"6", "Accepted Billed Paid Abandoned Refunded Cancelled" + polls(9), "", "refunds"},
+      {"2", "Accepted Billed Abandoned Refunded Cancelled"},
+      {"3", "Accepted Billed Unpaid Cancelled"},
+      {"done failing paused unknown cut disputed queued unread rejected", sold, "charge", "charges"},
+      {"ahead checked turn gap", sold + " Pending", "charge payment", "charges"},
+      {"capture", sold + " Pending", "charge payment", "charges captures"},
+      {"first slow reminded stuck crashed", sold + " Pending Reminded", "charge reminder payment", "charges reminders"},
+      {"owed unsure stubborn expired", voided + " Pending", "charge withdrawal", "charges withdrawals"},
+      {"refused", voided + " Pending", "charge", "charges"},
+      {"late", voided + " Pending ChargedLate LateChargeUndone", "charge withdrawal payment return",
+       "charges withdrawals returns"},
+      {"sold-out", voided + " Charged", "charge return", "charges returns"},
+      {"held", voided + " Charged BagSold BagBooked", "charge return bag", "charges returns"},
+      {"dropped", voided},
+      {"bag-1 bag-2", "BagSold BagBooked", "bag"},
+      {"tip-failed tip-unknown tip-cut tip-parked", "Tipped", "tip", "tips"},
+      {"payout-1 payout-2", "PaidOut", "payout"},
+      {"copied", "Asked Listed Priced Quoted"},
+      {"item", "Asked Listed Listed Priced Priced Quoted"}};
 }
 
 using Words = std::multiset<std::string>;
@@ -175,12 +175,13 @@ class ReleasedPrintshop : public ReleasedSystem {
     for (const auto* name : {"held Charge", "ch_checked FinishCharge", "item Price", "side BookBag"})
       operate(stuck.at(name).participant, {"parked", "retry", "--message", stuck.at(name).id});
     std::ofstream(folder() / "payout.json") << R"({"id": "p2", "payout_id": "payout-2", "cents": 600})";
-    operate("cashier", {"parked", "retry", "--message", stuck.at("payout-2 ").id, "--payload", folder() / "payout.json"});
+    operate("cashier",
+            {"parked", "retry", "--message", stuck.at("payout-2 ").id, "--payload", folder() / "payout.json"});
     operate("till", {"parked", "discard", "--message", stuck.at("4 Confirm").id});
     operate("cashier", {"calls", "settle", "ee4a90de-2026-5548-aaed-6c27744bafd8", "--answer",
                         R"({"id": "ch_disputed", "status": "paid"})"});
-    output_of(
-        tool({"saga", "retry", "crashed", "--why", "it is repaired", "--tracker", tracker, "--token-file", token_file()}));
+    output_of(tool(
+        {"saga", "retry", "crashed", "--why", "it is repaired", "--tracker", tracker, "--token-file", token_file()}));
     ASSERT_TRUE(records("cashier", "crashed", "Reminded"));
   }
 

@@ -22,8 +22,7 @@ class PendingUpgrade {
  public:
   explicit PendingUpgrade(const fs::path& old)
       : bank_([this](const auto& request, auto& response) { amend_answer(request, response); }),
-        rollout_([this](const fs::path& folder) { return services(folder); },
-                 card_releases(old, migrations_.path())) {
+        rollout_([this](const fs::path& folder) { return services(folder); }, card_releases(old, migrations_.path())) {
     rollout_.column("shipping", "UPDATE stock SET count = 1000000 WHERE item = 'book'");
     rollout_.start_old_instances();
     for (const auto* name : {"order", "payment"}) urls_[name] = "http://" + rollout_.system().http(name);

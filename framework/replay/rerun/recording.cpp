@@ -142,7 +142,8 @@ std::string missing_in(const StepRecord& record) {
   for (const auto& effect : record.effect()) {
     if (effect.function() == "calls" || effect.function() == "idempotency_key")
       return "a recording without `" + effect.function() + "`, which a step can no longer use";
-    const bool has_request = !effect.redacted_argument().empty() || (!effect.argument().empty() && !effect.argument(0).empty());
+    const bool has_request =
+        !effect.redacted_argument().empty() || (!effect.argument().empty() && !effect.argument(0).empty());
     if (effect.function() == "outside" && !has_request) return "the request of its outside call";
   }
   return {};

@@ -10,9 +10,7 @@ namespace quadrille::runtime {
 namespace {
 
 /// Unique to this process: a restarted instance of the same name must not share an epoch with a frozen one.
-std::string lease_owner(const std::string& instance) {
-  return instance + "/" + new_uuid().substr(0, 8);
-}
+std::string lease_owner(const std::string& instance) { return instance + "/" + new_uuid().substr(0, 8); }
 
 std::vector<std::string> lane_leases(const Layout& layout) {
   std::vector<std::string> names;

@@ -102,7 +102,8 @@ class Growth : public ::testing::TestWithParam<Vacuumed> {
     for (const std::string kind : {"1, ''", "3, ''", "4, ''", "1, 'unknown'"})
       as_owner(
           "INSERT INTO quadrille.waiting (consumer, message_id, category, key, version, reason, attempts, due_at, "
-          "subject, headers, payload, left_key, state, left_type, kind) SELECT 'tester', gen_random_uuid(), 'thing', 'g' || "
+          "subject, headers, payload, left_key, state, left_type, kind) SELECT 'tester', gen_random_uuid(), 'thing', "
+          "'g' || "
           "g, 1, '', 1, now() + interval '1 day', '', '', '', 'g' || g, " +
           kind + ", 'event'" + series);
     as_owner(

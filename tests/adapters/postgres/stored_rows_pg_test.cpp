@@ -172,9 +172,10 @@ TEST_F(StoredRows, PendingMessagesKeepTheirKindAndSaga) {
       ('till/notices', '6', '', 'ce-sagaid\000%00\000', '', ''),
       ('till/exports', '7', '', 'ce-sagaid\000%ff\000', '', '')) AS m (consumer, id, key, headers, left_type, item))");
   upgrade();
-  EXPECT_EQ(rows("SELECT kind, saga_id, aggregate, fan_out, item_number, key FROM quadrille.waiting ORDER BY message_id"),
-            "item|sä ga|a b|f|7|\naside|s|a b||0|\nfollower|s|a b||0|\nevent||||0|\nimport|s|||0|\nnotice||||0|\n"
-            "copy||||0|\n");
+  EXPECT_EQ(
+      rows("SELECT kind, saga_id, aggregate, fan_out, item_number, key FROM quadrille.waiting ORDER BY message_id"),
+      "item|sä ga|a b|f|7|\naside|s|a b||0|\nfollower|s|a b||0|\nevent||||0|\nimport|s|||0|\nnotice||||0|\n"
+      "copy||||0|\n");
 }
 
 TEST_F(StoredRows, PendingMessagesKeepWhatTheyWaitFor) {

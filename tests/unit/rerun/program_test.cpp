@@ -87,8 +87,8 @@ TEST(StartedProgram, IsUnderstoodAndBlamedIfItFails) {
   const auto answer = [&](const std::string& commands) -> std::string {
     const auto path = write_script(folder.path() / "p", commands);
     try {
-      const auto reports = cases::run({"pay", path, {"Expire=3s"}, {"--fuzz=2"}},
-                                      {parsed<Case>("header { saga_id: 's' }")});
+      const auto reports =
+          cases::run({"pay", path, {"Expire=3s"}, {"--fuzz=2"}}, {parsed<Case>("header { saga_id: 's' }")});
       return outline(reports.at(0));
     } catch (const std::runtime_error& error) {
       const std::string what = error.what();

@@ -141,7 +141,8 @@ TEST_F(ToTestText, AcceptsANewErrorWithItsKind) {
               expecting("busy", ", \"temporary\""));
   EXPECT_THAT(body(ship("verdict: DIFFERENT error: 'no' error_is_temporary: false"), true),
               expecting("no", ", \"permanent\""));
-  EXPECT_THAT(body(ship("verdict: NEW_ERROR error: 'it is lost' error_is_temporary: true effect { function: 'outside' argument: 'a' "
+  EXPECT_THAT(body(ship("verdict: NEW_ERROR error: 'it is lost' error_is_temporary: true effect { function: 'outside' "
+                        "argument: 'a' "
                         "exception: UNKNOWN_RESULT error: 'lost' }"),
                    true),
               expecting(unknown_call_name, ", \"temporary\""));

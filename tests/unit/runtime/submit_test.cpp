@@ -108,10 +108,8 @@ TEST_F(Submits, AnIdempotencyKeyMayBeAQuotedString) {
     const auto* request = std::get_if<runtime::CommandRequest>(&parsed);
     return request == nullptr ? Texts() : Texts{request->idempotency_key};
   };
-  for (const std::string header : {R"("a\"b\\")", R"("a\"b\\";p=1)"})
-    EXPECT_EQ(keys_of(header), Texts{R"(a"b\)"});
-  for (const std::string header : {"a", R"("a)", R"("a"b)", R"("a\b")"})
-    EXPECT_EQ(keys_of(header), Texts{header});
+  for (const std::string header : {R"("a\"b\\")", R"("a\"b\\";p=1)"}) EXPECT_EQ(keys_of(header), Texts{R"(a"b\)"});
+  for (const std::string header : {"a", R"("a)", R"("a"b)", R"("a\b")"}) EXPECT_EQ(keys_of(header), Texts{header});
   EXPECT_EQ(keys_of(R"("\"a\"")"), Texts{R"("a")"});
   for (const std::string header : {R"("")", R"("a","b")"}) EXPECT_EQ(keys_of(header), Texts()) << header;
   const std::string longest(255, 'k');

@@ -156,8 +156,7 @@ class TestWriter {
     for (const auto* run : runs) prepare(*run, run->error().empty());
     const auto* kind = thrower.error_is_temporary() ? ", \"temporary\"" : ", \"permanent\"";
     body_ += "  expect_error(" + contract::cpp_literal(expected_error(thrower)) + ", [&] {\n    " +
-             trigger_call(*runs.front()) + ".then_among();\n  }" + kind +
-             ");\n";
+             trigger_call(*runs.front()) + ".then_among();\n  }" + kind + ");\n";
     failed_keys_.insert(thrower.key());
     ++runs_;
   }
