@@ -10,7 +10,8 @@ BEGIN
                'check at the provider, then retry. Last error: ' || reason
     WHERE attempts > 0 AND state IN (1, 4) AND waits_for <> 'gap';
 
-    -- A timer cannot be parked. As an interrupted attempt, it is suspended by the statement below.
+    -- A timer cannot be parked. As an interrupted attempt, it is suspended by the statement below when it falls due.
+    UPDATE quadrille.deadlines SET due_at = least(due_at, now()) WHERE attempts > 0;
     INSERT INTO quadrille.attempts (key, job, owner, starts, expires_at)
     SELECT key, id::text, '', 1, now() FROM quadrille.deadlines WHERE attempts > 0 AND octet_length(key) <= 1000
     ON CONFLICT DO NOTHING;

@@ -46,6 +46,28 @@ class ReleasedCatering : public ReleasedSystem {
                             {"payment", {{"reference", reference}, {"payer", "B. Guest"}, {"bounced", bounced}}}});
   }
 
+  /// The sample has neither an interrupted step nor a timer that has failed.
+  void interrupt_an_item_and_fail_a_timer() {
+    auto item = sql("planner",
+                    "SELECT id FROM quadrille.events WHERE key = 'undelivered' AND type = 'catering.DishWanted' "
+                    "ORDER BY version LIMIT 1");
+    item.pop_back();
+    sql("pantry", "INSERT INTO quadrille.attempts VALUES ('soup', '" + item + "', 'pantry-0/1a2b3c4d', 1, now())");
+    sql("cashier", "UPDATE quadrille.deadlines SET attempts = 1 WHERE key = 'waiting'");
+  }
+
+  /// Both may have made a call without a record. The timer stays suspended until its wait is ended.
+  void find_both_waiting_for_an_operator() {
+    ASSERT_TRUE(eventually([&] {
+      return sql("cashier", "SELECT key FROM quadrille.deadlines WHERE due_at > now() + interval '1 year'") ==
+             "waiting\n";
+    }));
+    ASSERT_TRUE(eventually([&] {
+      return sql("pantry", "SELECT state FROM quadrille.waiting WHERE reason ~ 'the process ended'") == "4\n";
+    }));
+    operate("pantry", {"parked", "retry", "--all", "--reason", "the process ended"});
+  }
+
   void end_the_waits() {
     ASSERT_EQ(bank_reports("waiting/1"), 200);
     ASSERT_TRUE(records("planner", "waiting", "Confirmed", "soup 107, paid by B. Guest"));
@@ -109,6 +131,7 @@ TEST_F(ReleasedCatering, ProgramBuildsRerunsItsCaseAndEndsTheSixSagasInFlight) {
   int events = 0;
   jetstream::read_stream({.url = nats_url(), .client_name = "tester"}, "EVT", "evt.>", [&](const auto&) { ++events; });
   EXPECT_EQ(events, 285);
+  interrupt_an_item_and_fail_a_timer();
   for (const auto& name : caterers) {
     upgrade(name);
     const auto address = start(name, {programs / name});
@@ -117,6 +140,7 @@ TEST_F(ReleasedCatering, ProgramBuildsRerunsItsCaseAndEndsTheSixSagasInFlight) {
   }
   const auto tracker = restore_and_start_tracker();
 
+  ASSERT_NO_FATAL_FAILURE(find_both_waiting_for_an_operator()) << log();
   ASSERT_NO_FATAL_FAILURE(end_the_waits()) << log();
   ASSERT_NO_FATAL_FAILURE(end_the_loops()) << log();
   ASSERT_NO_FATAL_FAILURE(end_the_fan_outs()) << log();
