@@ -194,7 +194,7 @@ std::size_t FakeProvider::requests() const {
 }
 
 std::string FakeProvider::problem_of(const Entry& charge, SagaState state) const {
-  const auto is_kept = [this](const Entry& entry) {
+  const auto is_kept = [](const Entry& entry) {
     return entry.is_charge && entry.status == Status::applied && entry.reversals == 0;
   };
   if (charge.status == Status::pending) return "is still pending";
