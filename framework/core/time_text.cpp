@@ -10,18 +10,20 @@
 namespace quadrille {
 namespace {
 
-/// Z or +01:00, and the forms +0100 and +01 that strftime and PostgreSQL write.
-std::optional<std::chrono::minutes> utc_offset(std::string_view text) {
-  if (text == "Z" || text == "z") return std::chrono::minutes(0);
+/// Z or +01:00, and the forms +0100, +01 and +00:53:28 that strftime and PostgreSQL write.
+std::optional<std::chrono::seconds> utc_offset(std::string_view text) {
+  if (text == "Z" || text == "z") return std::chrono::seconds(0);
   if (!text.starts_with('+') && !text.starts_with('-')) return std::nullopt;
   std::string digits(text.substr(1));
-  if (digits.size() == 5 && digits[2] == ':') digits.erase(2, 1);
-  if (digits.size() == 2) digits += "00";
-  if (digits.size() != 4 || digits.find_first_not_of("0123456789") != std::string::npos) return std::nullopt;
-  const int hours = std::stoi(digits) / 100;
-  const int minutes = std::stoi(digits) % 100;
-  if (hours > 23 || minutes > 59) return std::nullopt;
-  return std::chrono::minutes((text.front() == '-' ? -1 : 1) * (hours * 60 + minutes));
+  if (digits.size() == 8 && digits[5] == ':') digits.erase(5, 1);
+  if (digits.size() >= 5 && digits[2] == ':') digits.erase(2, 1);
+  while (digits.size() == 2 || digits.size() == 4) digits += "00";
+  if (digits.size() != 6 || digits.find_first_not_of("0123456789") != std::string::npos) return std::nullopt;
+  const int hours = std::stoi(digits) / 10'000;
+  const int minutes = std::stoi(digits) / 100 % 100;
+  const int seconds = std::stoi(digits) % 100;
+  if (hours > 23 || minutes > 59 || seconds > 59) return std::nullopt;
+  return std::chrono::seconds((text.front() == '-' ? -1 : 1) * (hours * 3600 + minutes * 60 + seconds));
 }
 
 }  // namespace
@@ -75,8 +77,6 @@ std::optional<TimePoint> from_rfc3339(std::string_view text) {
                        std::chrono::minutes(minute) + std::chrono::seconds(second) + std::chrono::microseconds(micros) -
                        *offset);
   // The offset must not move the time out of the years that to_rfc3339() can write.
-  constexpr std::chrono::sys_days first_day = std::chrono::year(1) / 1 / 1;
-  constexpr std::chrono::sys_days end_day = std::chrono::year(10'000) / 1 / 1;
   if (time < first_day || time >= end_day) return std::nullopt;
   return time;
 }

@@ -8,6 +8,10 @@
 
 namespace quadrille {
 
+/// The times that have a text: from `first_day` up to, but not including, `end_day`.
+inline constexpr std::chrono::sys_days first_day = std::chrono::year(1) / 1 / 1;
+inline constexpr std::chrono::sys_days end_day = std::chrono::year(10'000) / 1 / 1;
+
 /// RFC 3339, UTC, microseconds: 2026-12-01T10:48:11.000123Z
 [[nodiscard]] std::string to_rfc3339(TimePoint time);
 

@@ -2,6 +2,7 @@
 
 #include "core/hex.hpp"
 #include "quadrille/error.hpp"
+#include "quadrille/sql.hpp"
 
 #include <array>
 #include <cstdint>
@@ -58,10 +59,10 @@ std::vector<std::string> columns_of(std::span<const StreamName> streams) {
   return {columns[0].str(), columns[1].str()};
 }
 
-std::string to_bytea(std::string_view bytes) { return "\\x" + hex_encode(bytes); }
+std::string to_bytea(std::string_view bytes) { return sql_detail::write_bytea(bytes); }
 
 std::string from_bytea(std::string_view text) {
-  auto bytes = text.starts_with("\\x") ? hex_decode(text.substr(2)) : std::nullopt;
+  auto bytes = sql_detail::read_bytea(text);
   if (!bytes)
     throw Error(Disposition::stop, "PostgreSQL sent a bytea value that is not in hex format; set bytea_output to hex");
   return std::move(*bytes);

@@ -37,6 +37,13 @@ TEST(SqlTypes, TimestampHasABuiltInConversion) {
   google::protobuf::Timestamp time;
   ASSERT_TRUE(Conversion::read("2024-02-29 13:30:05.25+01:30", time));
   EXPECT_EQ(Conversion::write(time), "2024-02-29 12:00:05.250000+00");
+  for (const auto* text : {"1890-01-01 00:53:28+00:53:28", "1890-01-01 00:00:00"}) {
+    ASSERT_TRUE(Conversion::read(text, time));
+    EXPECT_EQ(Conversion::write(time), "1890-01-01 00:00:00.000000+00");
+  }
+  for (const auto* text : {"infinity", "0044-03-15 12:00:00+00 BC"}) EXPECT_FALSE(Conversion::read(text, time));
+  time.set_seconds(std::int64_t{1} << 62U);
+  EXPECT_THROW(static_cast<void>(Conversion::write(time)), Error);
 }
 
 }  // namespace

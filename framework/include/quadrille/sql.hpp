@@ -4,10 +4,9 @@
 
 #include <array>
 #include <charconv>
-#include <chrono>
 #include <concepts>
 #include <cstddef>
-#include <cstdio>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -49,42 +48,30 @@ namespace sql_detail {
 template <class Value>
 struct DefaultSqlType {};
 
+/// A time as google.protobuf.Timestamp has it.
+struct Instant {
+  std::int64_t seconds = 0;
+  std::int32_t nanos = 0;
+};
+
+/// Throws Error(park) outside the years 1 to 9999.
+[[nodiscard]] std::string write_time(Instant time);
+/// Reads PostgreSQL's ISO style. A time without a zone is UTC.
+[[nodiscard]] std::optional<Instant> read_time(const std::string& text);
+[[nodiscard]] std::string write_bytea(std::string_view bytes);
+[[nodiscard]] std::optional<std::string> read_bytea(std::string_view text);
+
 /// timestamptz. It is a template, so that this header needs only the declaration of Timestamp.
 template <class Time>
   requires std::same_as<Time, google::protobuf::Timestamp>
 struct DefaultSqlType<Time> {
-  static std::string write(const Time& value) {
-    using namespace std::chrono;
-    const sys_seconds time{seconds(value.seconds())};
-    const year_month_day date(floor<days>(time));
-    const auto second = static_cast<int>((time - floor<days>(time)).count());
-    std::array<char, 96> text{};
-    std::snprintf(text.data(), text.size(), "%04d-%02u-%02u %02d:%02d:%02d.%06d+00", static_cast<int>(date.year()),
-                  static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()), second / 3600,
-                  second / 60 % 60, second % 60, value.nanos() / 1000);
-    return text.data();
-  }
-  /// Reads PostgreSQL's ISO style. A time without a zone is UTC.
+  static std::string write(const Time& value) { return write_time({value.seconds(), value.nanos()}); }
   static bool read(const std::string& text, Time& value) {
-    using namespace std::chrono;
-    std::array<int, 6> part{};
-    int used = 0;
-    if (std::sscanf(text.c_str(), "%4d-%2d-%2d %2d:%2d:%2d%n", &part[0], &part[1], &part[2], &part[3], &part[4],
-                    &part[5], &used) != 6 ||
-        text.ends_with("BC"))
-      return false;
-    const char* rest = text.c_str() + used;
-    int nanos = 0;
-    if (*rest == '.')
-      for (int unit = 100'000'000; *++rest >= '0' && *rest <= '9'; unit /= 10) nanos += (*rest - '0') * unit;
-    std::array<int, 3> zone{};
-    if (*rest != '\0' && std::sscanf(rest, "%*1[+-]%2d:%2d:%2d", &zone[0], &zone[1], &zone[2]) < 1) return false;
-    const auto date = year(part[0]) / part[1] / part[2];
-    const auto offset = (hours(zone[0]) + minutes(zone[1]) + seconds(zone[2])) * (*rest == '-' ? -1 : 1);
-    value.set_seconds(
-        (sys_days(date) + hours(part[3]) + minutes(part[4]) + seconds(part[5]) - offset).time_since_epoch().count());
-    value.set_nanos(nanos);
-    return date.ok();
+    const auto time = read_time(text);
+    if (!time) return false;
+    value.set_seconds(time->seconds);
+    value.set_nanos(time->nanos);
+    return true;
   }
 };
 
@@ -131,19 +118,12 @@ struct SqlType<Number> {
 template <>
 struct SqlType<std::vector<std::byte>> {
   static std::string write(const std::vector<std::byte>& value) {
-    constexpr std::string_view digits = "0123456789abcdef";
-    std::string text = "\\x";
-    for (const auto byte : value)
-      text += {digits[static_cast<unsigned>(byte) / 16], digits[static_cast<unsigned>(byte) % 16]};
-    return text;
+    return sql_detail::write_bytea({reinterpret_cast<const char*>(value.data()), value.size()});
   }
   static bool read(const std::string& text, std::vector<std::byte>& value) {
-    if (!text.starts_with("\\x") || text.size() % 2 != 0) return false;
-    for (const char* at = text.data() + 2; at != text.data() + text.size(); at += 2) {
-      unsigned char byte = 0;
-      if (std::from_chars(at, at + 2, byte, 16).ptr != at + 2) return false;
-      value.push_back(std::byte{byte});
-    }
+    const auto bytes = sql_detail::read_bytea(text);
+    if (!bytes) return false;
+    for (const char byte : *bytes) value.push_back(static_cast<std::byte>(byte));
     return true;
   }
 };
