@@ -22,7 +22,6 @@ namespace {
 using namespace std::chrono_literals;
 using Fault = quadrille::FaultsInTurn::Fault;
 using nlohmann::json;
-using quadrille::eventually;
 using quadrille::Step;
 
 class OnFailingPorts : public ::testing::Test, public quadrille::runtime::Stopper {
@@ -74,6 +73,17 @@ class OnFailingPorts : public ::testing::Test, public quadrille::runtime::Stoppe
     const auto rows = transaction->sql(statement, {});
     transaction->commit();
     return rows.empty() ? "" : rows.front().front().value_or("");
+  }
+  /// Waits while faults strike or events are recorded. Once neither has happened for some seconds, this wait and all
+  /// later ones fail.
+  bool eventually(const std::function<bool()>& condition) {
+    const auto progress = [&] { return std::pair(faults_.count(), sql("SELECT count(*) FROM quadrille.events")); };
+    while (!has_stalled_) {
+      const auto before = progress();
+      if (quadrille::embedded::await(condition, 5s)) return true;
+      has_stalled_ = progress() == before;
+    }
+    return false;
   }
   ::testing::AssertionResult comes_to(const std::string& query, const std::string& expected) {
     std::string value;
@@ -131,6 +141,7 @@ class OnFailingPorts : public ::testing::Test, public quadrille::runtime::Stoppe
   std::optional<quadrille::runtime::Part> part_;
   std::optional<quadrille::runtime::Service> service_;
   int requests_ = 0;
+  bool has_stalled_ = false;
 };
 
 /// The first word of a hire's id says how its saga goes.
@@ -183,7 +194,7 @@ struct Garage : hire::steps::Garage {
       crowd.insert(id);
       return crowd.size() == crowd_size;
     };
-    EXPECT_TRUE(eventually(is_complete)) << "fewer steps run at once than before the faults";
+    EXPECT_TRUE(quadrille::embedded::await(is_complete, 10s)) << "fewer steps run at once than before the faults";
   }
 
   static constexpr std::uint32_t crowd_size = 3;
