@@ -86,7 +86,7 @@ TEST_F(NatsClient, DecodesTheLoginInAUrlOnce) {
   EXPECT_NE(connect("nats://a%3Ab:p%2c%40%2F%22%5C%2541%z@" + address_ + "/"), nullptr);
 }
 
-TEST_F(NatsClient, FallsBackToTheUndecodedLoginWithOneWarning) {
+TEST_F(NatsClient, DecodesTheLoginOfTheUrl) {
   const auto server = start(R"(authorization { user: ada, password: 'Xy%41\z' })");
   const auto deploy = [&](const std::string& password) {
     return tool({"deploy", "tests/contracts/shop", "--participant", "shipping", "--nats-url",
@@ -94,9 +94,8 @@ TEST_F(NatsClient, FallsBackToTheUndecodedLoginWithOneWarning) {
   };
   for (const auto* password : {R"(Xy%41\z)", R"(Xy%41\\z)"}) {
     const auto literal = deploy(password);
-    EXPECT_EQ(literal.exit_code, 0) << literal.output;
-    EXPECT_THAT(literal.output, HasSubstr("write %25"));
-    EXPECT_EQ(literal.output.find("warning"), literal.output.rfind("warning"));
+    EXPECT_NE(literal.exit_code, 0) << literal.output;
+    EXPECT_THAT(literal.output, HasSubstr("check the login"));
     EXPECT_THAT(literal.output, Not(HasSubstr("Xy")));
   }
   const auto encoded = deploy("Xy%2541%5Cz");
@@ -109,8 +108,7 @@ TEST_F(NatsClient, KeepsAPercentSignInTheTokenOfTheSecondServer) {
   const auto server = start("authorization { token: 'to%41ken' }");
   const embedded::NatsServer other(
       {.folder = folder_.path() / "other", .extra_config = "authorization { token: changed }"});
-  for (const std::string token : {"to%41ken", "to%2541ken"})
-    EXPECT_NE(connect("first@127.0.0.1:" + std::to_string(other.port()) + "," + token + "@" + address_), nullptr);
+  EXPECT_NE(connect("first@127.0.0.1:" + std::to_string(other.port()) + ",to%2541ken@" + address_), nullptr);
 }
 
 TEST_F(NatsClient, TakesARotatedLoginOnlyForTheSameCluster) {
