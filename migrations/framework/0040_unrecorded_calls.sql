@@ -20,5 +20,6 @@ END
 $$;
 
 -- The message of an interrupted attempt may be only in the broker. The runtime parks it when it arrives, because it gives up
--- after 8 starts with an unknown end (CrashCount::max_unknown). Housekeeping keeps the row for 8 days after `expires_at`.
-UPDATE quadrille.attempts SET starts = 8, crashes = 0, blame = 0, expires_at = now() WHERE starts > 0 AND owner NOT LIKE '%+c';
+-- after 8 starts with an unknown end (CrashCount::max_unknown) and a shared blame (3).
+-- Housekeeping keeps the row for 8 days after `expires_at`.
+UPDATE quadrille.attempts SET starts = 8, crashes = 0, blame = 3, expires_at = now() WHERE starts > 0 AND owner NOT LIKE '%+c';
