@@ -57,11 +57,11 @@ class ReleasedFerry : public ReleasedSystem {
   void end_the_sagas_with_parked_messages() {
     sql("counter", "UPDATE quadrille.deadlines SET due_at = now() WHERE key = 'late'");
     ASSERT_TRUE(records("counter", "late", "Cancelled"));
-    for (const auto* name : {"gate", "deck"}) {
-      output_of(tool({"parked", "retry", "--participant", name, "--all", "--class", "business", "--why",
-                      "ready to sail", "--nats-url", nats_url()}));
+    output_of(tool({"parked", "retry", "--participant", "gate", "--all", "--class", "business", "--why",
+                    "ready to sail", "--nats-url", nats_url()}));
+    // The parked message of the deck needs no operator, because the cancellation behind it supersedes it.
+    for (const auto* name : {"gate", "deck"})
       ASSERT_TRUE(eventually([&] { return sql(name, "SELECT 1 FROM quadrille.waiting").empty(); })) << name;
-    }
     ASSERT_TRUE(records("counter", "parked", "Completed"));
     EXPECT_EQ(event_types("gate", "late"), "ferry.Barred\n") << "the pivot ran after the timeout";
     EXPECT_EQ(event_types("deck", "overtaken"), "ferry.Freed\n") << "the step ran after its compensation";

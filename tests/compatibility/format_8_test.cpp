@@ -313,7 +313,8 @@ class ReleasedPrintshop : public ReleasedSystem {
     for (std::string key, word; stream >> key >> word;) found[key].insert(word);
   }
 
-  /// The events of a shelf name their sale in the field that follows their key.
+  /// The events of a shelf name their sale in the field that follows their key. The generated requests to
+  /// cancel are left out.
   WordsByKey events_by_key() {
     WordsByKey found;
     for (const auto& name : printshop_services)
@@ -321,7 +322,7 @@ class ReleasedPrintshop : public ReleasedSystem {
           SELECT CASE source WHEN 'stock' THEN convert_from(substring(payload FROM get_byte(payload, 1) + 5
                                                             FOR get_byte(payload, get_byte(payload, 1) + 3)), 'UTF8')
                  ELSE key END || ' ' || regexp_replace(type, '.*\.', '')
-          FROM quadrille.events WHERE category <> 'supervision')"),
+          FROM quadrille.events WHERE category <> 'supervision' AND type !~ '(CancelRequested|Expired)$')"),
                 found);
     return found;
   }

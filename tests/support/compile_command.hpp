@@ -28,8 +28,8 @@ inline std::string compile_command(const std::string& inputs, const std::string&
       " -fuse-ld=bfd";  // mold would take inline functions from libraries that the test does not use
   return toolchain["CXX"] + " " + toolchain["CXXFLAGS"] + flags + " " + toolchain["LDFLAGS"] + " " + inputs + " -o " +
          program + " -Wl,--start-group" + libraries +
-         " -Wl,--end-group $(pkg-config --libs protobuf uuid openssl spdlog fmt prometheus-cpp-core) -lgtest "
-         "-lgtest_main -lpthread";
+         " -Wl,--end-group $(pkg-config --libs protobuf uuid openssl spdlog fmt prometheus-cpp-core libcurl zlib) "
+         "-lgtest -lgtest_main -lpthread";
 }
 
 }  // namespace quadrille

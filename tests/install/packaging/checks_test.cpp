@@ -18,8 +18,7 @@ class SourceChecks : public ::testing::Test {
   }
 
   Answer check_include(const std::string& folder, const std::string& header) {
-    for (const auto* name : {"framework/postgres", "framework/runtime/timers", "tools/cli", "tests/support",
-                             "framework/compat", "framework/compat/include/quadrille"})
+    for (const auto* name : {"framework/postgres", "framework/runtime/timers", "tools/cli", "tests/support"})
       write(std::string(name) + "/a.hpp", "");
     const auto file = write(folder + "/b.cpp", "#include " + header);
     auto answer = run({root() / "tools/setup/checks/dependencies", folder_.path()});
@@ -46,13 +45,6 @@ TEST_F(SourceChecks, OnlyDownwardIncludesPass) {
   expect_finding(check_include("tools/cli", "\"support/a.hpp\""), "may not include tests");
   expect_finding(check_include("framework/runtime/steps", "\"postgres/a.hpp\""), "is an adapter");
   expect_finding(check_include("tools/unlisted", "<string>"), "has no layer");
-}
-
-TEST_F(SourceChecks, OnlyThePublicHeadersIncludeTheOlderForms) {
-  EXPECT_EQ(check_include("framework/include/quadrille", "\"quadrille/a.hpp\"").exit_code, 0);
-  expect_finding(check_include("framework/include/quadrille", "\"compat/a.hpp\""), "not in a lower layer");
-  expect_finding(check_include("framework/runtime/steps", "\"quadrille/a.hpp\""), "only for released programs");
-  expect_finding(check_include("tools/cli", "\"compat/a.hpp\""), "only for released programs");
 }
 
 TEST_F(SourceChecks, LintReportsOnlySelectedFilesOfAUnityBuild) {
