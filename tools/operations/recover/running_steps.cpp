@@ -21,7 +21,7 @@ void await_steps_in(const Deployment& deployment, const Database& database, std:
       const auto locks = database.store->begin()->key_locks().lock(piece);
       keys.insert(locks.busy.begin(), locks.busy.end());
       for (const auto& [key, attempt] : locks.attempts)
-        if (attempt.running) keys.insert(key);
+        if (attempt.running && attempt.starts > 0) keys.insert(key);  // without starts, it is a parked step's
     });
     if (keys.empty()) return "";
     const auto running = database.participant.name + " is running a step on " + *keys.begin();
