@@ -11,9 +11,9 @@ TEST(OldSystem, IsRerunPinnedAndRebuiltFromItsEventStores) {
   const auto inputs = "-I" + (root() / "services").string() + " -I" + built + "/generated pinned.cpp " + built +
                       "/libaged_card_contract.a";
   const embedded::TemporaryFolder folder;
-  embedded::ChildProcess script({.arguments = {root() / "tests/system/card/history/run", binaries(),
-                                               compile_command(inputs, "pinned") + " -lcurl"},
-                                 .output = folder.path() / "output"});
+  embedded::ChildProcess script(
+      {.arguments = {root() / "tests/system/card/history/run", binaries(), compile_command(inputs, "pinned")},
+       .output = folder.path() / "output"});
   EXPECT_EQ(script.wait(std::chrono::minutes(30)), 0) << content(folder.path() / "output");
 }
 

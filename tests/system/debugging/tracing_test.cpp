@@ -69,7 +69,7 @@ TEST_F(Tracing, SagasFinishWhileTheCollectorHangs) {
   for (int i = 0; i < 60; ++i) order("o-" + std::to_string(i), 100);
   await_finished(60);
   EXPECT_TRUE(
-      embedded::await([&] { return occurrences(content(system().log("payment")), "spans: the request timed out") > 0; },
+      embedded::await([&] { return occurrences(content(system().log("payment")), "spans: Timeout was reached") > 0; },
                       std::chrono::seconds(60)));
   for (const auto& service : system().services()) system().process(service.participant).kill();
   expect_answer(run({program("payment"), "--database-url", system().service_url("payment"), "--nats-url",

@@ -38,8 +38,12 @@ TEST_F(Verdicts, ReportEveryPlantedChange) {
   expect_answer(cli({"case", "run", at("redacted.case"), "--participant", "payment=" + program("mutant")},
                     {{"MUTATION", "hold-100-times"}}),
                 1, {"- hold(account/ada, 1900)", "+ hold(account/ada, 190000)"});
-  for (const auto& [name, planted] : mutations)
-    expect_answer(cli({"case", "run", at("redacted.case"), "--participant", name + "=" + program(name)}), 0);
+  const auto rerun_redacted = [&](const std::string& name) {
+    return cli({"case", "run", at("redacted.case"), "--participant", name + "=" + program(name)});
+  };
+  for (const auto* name : {"payment", "inventory", "order"}) expect_answer(rerun_redacted(name), 0);
+  // The carrier's answer is redacted, and the step's event depends on it.
+  expect_answer(rerun_redacted("shipping"), 1, {"not checked", "export with --with-personal-data"});
 }
 
 TEST_F(Verdicts, ReportAChangedTimerStep) {

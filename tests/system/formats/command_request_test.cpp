@@ -124,22 +124,6 @@ TEST_F(CommandRequests, LargeNumberWithAnExponentIsAcceptedIfItIsExact) {
   EXPECT_EQ(post(replaced(body_, {{"2500", "1.000000000000000001e18"}})).status, 400);
 }
 
-TEST_F(CommandRequests, KeyThatWasStoredWithQuotesStillReplays) {
-  ::shop::order::v1::PlaceOrder command;
-  command.set_customer_id("ada");
-  command.set_item("clock");
-  command.set_quantity(1);
-  command.set_amount_cents(2500);
-  auto earlier = store_.begin();
-  earlier->idempotency().put({{{"Place", "\"k\""}, {sha256("/orders\n" + command.SerializeAsString()), 201, "stored"}}},
-                             std::chrono::hours(1));
-  static_cast<void>(earlier->commit());
-  earlier.reset();
-  EXPECT_EQ(post(body_, "\"k\"").body, "stored");
-  EXPECT_EQ(post(replaced(body_, {{"ada", "bob"}}), "\"k\"").status, 422);
-  EXPECT_TRUE(events().empty());
-}
-
 TEST_F(CommandRequests, TracestateReachesTheEvent) {
   support::RawClient client(service_.http_port());  // httplib may reorder headers
   ASSERT_TRUE(

@@ -86,7 +86,7 @@ TEST_F(OwnTransaction, StepRunsNoCodeAfterARejectedWrite) {
 }
 
 TEST_F(OwnTransaction, DiscardedRunLeavesNoLineInTheLog) {
-  sql("kiosk", "ALTER TABLE sales ADD CHECK (id % 2 = 0)");
+  sql("kiosk", "CREATE UNIQUE INDEX ON sales (id); INSERT INTO sales SELECT generate_series(1, 999, 2)");
   ::testing::internal::CaptureStderr();
   sell([](Step& step, int sale) {
     try {

@@ -153,12 +153,16 @@ TEST_F(RealCalls, SubmitInASnapshotNeitherOvertakesNorRepeatsACall) {
 
 TEST_F(RealCalls, EveryCallOfASubmitThatDidNotCommitIsListed) {
   prepare({"fair"});
-  std::atomic<bool> busy = false;
-  fair::Fair service;
-  service.provider = [&](const auto&, const auto&, const std::string& request, auto) {
-    if (busy && request.starts_with("registration")) throw Error(Disposition::retry, "429");
-    return true;
-  };
+  struct Service : fair::Fair {
+    std::atomic<bool> busy = false;
+    fair::Ordered order(const fair::OrderTickets& command, Step& step) override {
+      auto ordered = Fair::order(command, step);
+      if (busy) throw Error(Disposition::retry, "busy");
+      return ordered;
+    }
+  } service;
+  auto& busy = service.busy;
+  service.provider = [](const auto&, const auto&, const auto&, auto) { return true; };
   Runtime runtime(service, {{"nats-url", system_->nats_url("fair")}, {"database-url", system_->service_url("fair")}});
   runtime.start();
   pqxx::connection connection(system_->service_url("fair"));

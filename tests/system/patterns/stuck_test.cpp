@@ -22,6 +22,7 @@ struct KioskWithoutCarrier : kiosk::Kiosk {
     if (sale.item() == "crate") step.call("parcel", [](const std::string&) {});
     throw Error(Disposition::park, "no carrier");
   }
+  kiosk::Refunded refund(const kiosk::SoldOut&, Step&) override { return {}; }
   bool has_waited = false;
 };
 

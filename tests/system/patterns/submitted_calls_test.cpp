@@ -125,6 +125,10 @@ class ResubmittedCalls : public RealCalls {
     submit(false);
     sql("fair", "INSERT INTO public.sold VALUES (1)");
   }
+  static auto names_the_charge() {
+    return ::testing::ThrowsMessage<Error>(
+        ::testing::HasSubstr("may have been applied, but the step no longer makes it"));
+  }
   void expect_listed(std::int64_t balance = 100) {
     ASSERT_TRUE(eventually(
         [&] { return sql("fair", "SELECT count(*) FROM quadrille.deadlines WHERE step = 'Order:resume'") == 0; }));
@@ -145,8 +149,9 @@ TEST_F(ResubmittedCalls, ACommittedChargeIsNotListedIfItsTimerRunsDaysLater) {
 }
 
 TEST_F(ResubmittedCalls, AChargeThatTheSecondSubmitLeavesOutIsListed) {
+  service_.checks = false;
   roll_back_and_sell_out();
-  submit(true);
+  EXPECT_THAT([&] { submit(true); }, names_the_charge());
   expect_listed();
 }
 
@@ -167,7 +172,7 @@ TEST_F(ResubmittedCalls, ARolledBackChargeWithoutAResultIsAbandoned) {
 TEST_F(ResubmittedCalls, AChargeThatAPlainSubmitLeavesOutIsListed) {
   service_.checks = false;
   roll_back_and_sell_out();
-  runtime_->submit("Order", make<fair::OrderTickets>("id: 'a'"), "a");
+  EXPECT_THAT([&] { runtime_->submit("Order", make<fair::OrderTickets>("id: 'a'"), "a"); }, names_the_charge());
   expect_listed();
 }
 

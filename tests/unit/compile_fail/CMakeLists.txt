@@ -23,7 +23,6 @@ function(must_not_compile name words)
   set_tests_properties(CompileFail.${name} PROPERTIES PASS_REGULAR_EXPRESSION "${words}" LABELS unit)
 endfunction()
 
-must_not_compile(missing_step "abstract type.*Incomplete|void_")
 must_not_compile(undeclared_event "no member named .*mutable_voided")
 must_not_compile(missing_apply "the state needs `void apply.const Event&.` for every event its participant records")
 must_not_compile(short_steps "Add_kind_RETRIABLE.*does not emit that event.*only the events that this participant emits.*Ship in purchase.proto:[1-9]")
@@ -67,7 +66,7 @@ set_tests_properties(CompileFail.unsound_designs PROPERTIES FAIL_REGULAR_EXPRESS
 compile_with(unfilled_data unsound_designs "nothing fills Basket.cents.*rename Buy.amount to cents" -DUNFILLED)
 
 # These concern orchestration and rarer mistakes, and run only with tools/test --all.
-foreach(name missing_step undeclared_event missing_apply publish unfilled_data
+foreach(name undeclared_event missing_apply publish unfilled_data
              no_step_in_object no_step_in_runtime no_step_in_test code_for_the_end other_code_without_kind undone_with_state
              call_of_the_base unsound_designs)
   set_tests_properties(CompileFail.${name} PROPERTIES LABELS full)

@@ -37,9 +37,9 @@ TEST_F(InputLimits, PasswordAndCredentialFiles) {
   const auto huge = write_huge("huge");
   expect_answer(run_capped({"quadrille", "migrate", "--database-url", no_database(), "--role-only", "--service-role",
                             "a", "--service-password-file", huge}),
-                2, {"--service-password-file", "is longer than the limit of 1 MiB"});
+                2, {"--service-password-file", "is larger than the limit of 1 MiB"});
   expect_answer(run_capped({"quadrille", "status", "--nats-user", "a", "--nats-password-file", huge}), 2,
-                {"nats-password-file", "is longer than the limit of 1 MiB"});
+                {"nats-password-file", "is larger than the limit of 1 MiB"});
   expect_answer(run_capped({"quadrille", "status", "--nats-credentials", huge}), 2, {"nats-credentials", "1 MiB"});
 }
 

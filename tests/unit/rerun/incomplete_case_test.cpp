@@ -139,11 +139,14 @@ TEST_F(IncompleteCase, RebuildsACommandFromItsEventAndDoubtsAnotherResult) {
       " | note the command is not in the recording: it was rebuilt from the fields of the same name that "
       "bazaar.Charged carries";
   EXPECT_EQ(pay(one), charge + "FinishCharge same: Charged -> Charged" + rebuilt);
-  record_of(one, "FinishCharge").add_effect()->set_function("outside");
-  EXPECT_EQ(pay(one),
-            charge +
-                "FinishCharge not checked: Charged -> Charged | - outside() | needs the field status of its command" +
-                rebuilt);
+  auto& call = *record_of(one, "FinishCharge").add_effect();
+  call.set_function("outside");
+  call.add_argument("capture");
+  EXPECT_EQ(
+      pay(one),
+      charge +
+          "FinishCharge not checked: Charged -> Charged | - outside(capture) | needs the field status of its command" +
+          rebuilt);
 }
 
 }  // namespace

@@ -95,7 +95,7 @@ TEST(Card, ADeclinedChargeIsNeitherAwaitedNorRefunded) {
   auto payment = std::make_unique<CardPayment>();
   payment->provider = {[](auto&&...) { return ""; }, [](auto&&...) { ADD_FAILURE() << "refunded"; }};
   Choreography system;
-  system.add<Order>().add(std::move(payment)).add<Shipping>().delay<PaymentDeclined>(15min + 1s);
+  system.add<Order>().add(std::move(payment)).add<Shipping>().delay<PaymentDeclined>(16min);
   const auto saga = system.when(message<PlaceOrder>("order_id: '1' cents: 300"));
   system.advance(1h).expect_state(saga, SagaState::cancelled);
   EXPECT_EQ(system.count<PaymentRefunded>(), 1);

@@ -220,7 +220,7 @@ TEST(Rules, ADeclinedCallIsNotRefunded) {
     }
   };
   Choreography system;
-  system.add<purchase::Order>().add<Card>().add<purchase::Shipping>().delay<purchase::PaymentDeclined>(15min + 1s);
+  system.add<purchase::Order>().add<Card>().add<purchase::Shipping>().delay<purchase::PaymentDeclined>(16min);
   const auto saga = system.when(message<purchase::PlaceOrder>("order_id: '1'"));
   system.advance(1h).expect_state(saga, SagaState::cancelled);
   EXPECT_EQ(system.count<purchase::PaymentRefunded>(), 1);

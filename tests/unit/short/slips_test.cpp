@@ -11,7 +11,7 @@ namespace {
 
 struct Slip {
   std::string right, wrong, hint;
-  bool is_note = false;  ///< A correct program can have this contract, so only a policy makes it fail.
+  bool is_note = false;  ///< A correct program can have this contract.
 };
 
 void expect_hints(const std::string& contract, const std::vector<Slip>& slips) {
@@ -25,8 +25,6 @@ void expect_hints(const std::string& contract, const std::vector<Slip>& slips) {
     const auto answer = check(std::string(contract).replace(contract.find(right), right.size(), wrong));
     EXPECT_EQ(answer.exit_code == 0, is_note) << right << "\n" << answer.output;
     EXPECT_THAT(answer.output, ::testing::HasSubstr("hint: " + hint));
-    const auto policy = root() / "tools/scaffold/templates/project/contracts/quadrille-policy.textproto";
-    EXPECT_NE(tool({"check", "--strict", folder.path(), "--policy", policy}).exit_code, 0) << right;
   }
 }
 
@@ -70,14 +68,14 @@ TEST(Slips, InAnOrchestrationGetTheirWord) {
        {R"("Repay")", R"("Refund")", R"(write "Repay")"},
        {", kind: PIVOT", "", "add kind: PIVOT to Send"},
        {"PIVOT }; }\n}", "QUERY }; }\n}", "set kind: PIVOT on Ship"},
-       {"uint32 cents = 4", "uint32 price = 4", "rename PlaceOrder.price to cents", true},
-       {"uint32 cents = 3", "uint64 cents = 3", "give both the type uint32", true},
+       {"uint32 cents = 4", "uint32 price = 4", "rename PlaceOrder.price to cents"},
+       {"uint32 cents = 3", "uint64 cents = 3", "give both the type uint32"},
        {"message ShipmentRefused {", "message ShipmentRefused { optional uint32 cents = 9;",
-        "rename ShipmentRefused.cents", true}});
+        "rename ShipmentRefused.cents"}});
   expect_hints(
       content(root() / "tests/support/patterns/claim/claim.proto"),
-      {{"optional ", "", "mark it optional", true},
-       {"message RecoverAdvance {", "message RecoverAdvance { uint32 cents = 3;", "remove RecoverAdvance.cents", true},
+      {{"optional ", "", "mark it optional"},
+       {"message RecoverAdvance {", "message RecoverAdvance { uint32 cents = 3;", "remove RecoverAdvance.cents"},
        {R"(option (quadrille.v1.step).settles = "Decide";)", "", R"(add settles: "Decide" to Withdraw)"},
        {", timeout: { after: { seconds: 3600 } }", "", "add timeout: { after: { seconds: 3600 } } to Approve"}});
 }
@@ -86,8 +84,8 @@ TEST(Slips, ThatWouldStallASagaOrLoseARefundAreReported) {
   expect_hints(content(root() / "tests/unit/short/seating.proto"),
                {{"Timer) returns (Gone)", "Timer) returns (Freed)",
                  "make Expire an OBSERVER if it only reminds, or let it return a failure"},
-                {R"({ releases: "seat" })", R"({ releases: "seat", settles: "Expire" })", "remove the settles", true},
-                {"message FreeSeat {", "message FreeSeat { uint32 score = 3;", "remove it from the command", true}});
+                {R"({ releases: "seat" })", R"({ releases: "seat", settles: "Expire" })", "remove the settles"},
+                {"message FreeSeat {", "message FreeSeat { uint32 score = 3;", "remove it from the command"}});
 }
 
 TEST(Slips, ASuccessThatIsOnlyNamedLikeARefusalGetsANote) {
@@ -113,7 +111,7 @@ TEST(Slips, ThatKeepATimeoutFromAnExternalPivotAreReported) {
   add("message PaymentCharged {", R"(option (quadrille.v1.event).publish_to = "s.in.{Event}";)");
   add("returns (OrderCompleted)", R"({ option (quadrille.v1.step).continues = "OrderPlaced"; })");
   add("returns (PaymentRefunded)", R"({ option (quadrille.v1.step).continues = "PaymentCharged"; })");
-  expect_hints(contract, {{"s.in.>", "s.in.PaymentCharged", R"(add the filter "s.in.OrderExpired")", true},
+  expect_hints(contract, {{"s.in.>", "s.in.PaymentCharged", R"(add the filter "s.in.OrderExpired")"},
                           {consumer, "", "let an event with publish_to trigger Ship, and declare the consumer"}});
 }
 

@@ -188,11 +188,11 @@ std::vector<std::string> events_with_a_late_delivery(quadrille::testing::Choreog
 
 TEST(PendingWork, TheTimersOfAChoreographyWaitOnlyIfItCatchesUp) {
   using quadrille::testing::Choreography;
-  Choreography as_in_production(1, Choreography::CatchUp::on);
+  Choreography as_in_production;
   EXPECT_THAT(events_with_a_late_delivery(as_in_production),
               ::testing::ElementsAre("desk.Ordered", "till.Charged", "machine.Started", "desk.Completed"));
-  Choreography of_an_older_project;
-  EXPECT_THAT(events_with_a_late_delivery(of_an_older_project), ::testing::Contains(::testing::EndsWith("Expired")));
+  Choreography without_catching_up(1, Choreography::CatchUp::off);
+  EXPECT_THAT(events_with_a_late_delivery(without_catching_up), ::testing::Contains(::testing::EndsWith("Expired")));
 }
 
 TEST(PendingWork, TheUsualNoticeIsHandledBeforeItsAnswer) {
