@@ -134,10 +134,13 @@ struct Repair {
   std::string code;
   std::string name;
   std::function<void(contract::Model&, const Finding&)> apply;
+  std::string hint{};  ///< a part of the hint, if the rule has findings that need another repair
 };
 
-Repair at_step(const std::string& code, const std::string& name, const std::function<void(contract::Step&)>& change) {
-  return {code, name, [change](auto& model, const auto& finding) { change(mutation::step(model, finding.about[0])); }};
+Repair at_step(const std::string& code, const std::string& name, const std::function<void(contract::Step&)>& change,
+               const std::string& hint = {}) {
+  return {code, name, [change](auto& model, const auto& finding) { change(mutation::step(model, finding.about[0])); },
+          hint};
 }
 
 Repair at_event(const std::string& code, const std::string& name,
@@ -158,7 +161,7 @@ std::vector<Repair> repairs() {
           at_step("QDR114", "null_safe", null_safe),
           at_event("QDR118", "success", [](auto& event) { event.failure = false; }),
           at_step("QDR121", "query", [](auto& step) { step.kind = v1::QUERY; }),
-          at_step("QDR126", "null_safe", null_safe),
+          at_step("QDR126", "null_safe", null_safe, "set null_safe"),
           at_step("QDR128", "command",
                   [](auto& step) {
                     step.start = contract::Start::command;
@@ -168,7 +171,9 @@ std::vector<Repair> repairs() {
           at_step("QDR134", "key", [](auto& step) { step.idempotency_key = "{id}"; }),
           at_step("QDR150", "needs nothing", [](auto& step) { step.needs.clear(); }),
           at_step("QDR151", "holds nothing", [](auto& step) { step.holds.clear(); }),
-          at_step("QDR162", "shorter", [](auto& step) { step.timeout->after = std::chrono::milliseconds(1); }),
+          at_step(
+              "QDR162", "shorter", [](auto& step) { step.timeout->after = std::chrono::milliseconds(1); },
+              "shorten the timeout"),
           at_event("QDR177", "full", [](auto& event) { event.lite = false; }),
           at_step("QDR181", "delta", [](auto& step) { step.write = v1::DELTA; })};
 }
@@ -178,13 +183,16 @@ TEST(EditedDesigns, LoseAFindingThroughItsRepair) {
   for (const auto& repair : repairs()) {
     int repaired = 0;
     for (const auto& one : checked_variants()) {
-      const auto found = std::ranges::find(one.findings, repair.code, &Finding::code);
+      const auto asks_for_it = [&](const Finding& any) {
+        return any.code == repair.code && any.hint.find(repair.hint) != std::string::npos;
+      };
+      const auto found = std::ranges::find_if(one.findings, asks_for_it);
       if (found == one.findings.end()) continue;
       if (found->code == "QDR109" && found->severity == checker::Severity::error) continue;  // it is about a filter
       auto model = one.variant.model;
       repair.apply(model, *found);
       for (const auto& left : findings_of(model))
-        EXPECT_FALSE(left.code == found->code && left.about == found->about)
+        EXPECT_FALSE(asks_for_it(left) && left.about == found->about)
             << repair.name << " leaves" << printed::rows({left}) << "in" << one.name;
       if (++repaired == wanted) break;
     }

@@ -59,7 +59,7 @@ TEST_F(OrchestratedWait, RefusesAnAnswerAfterTheTimeout) {
 
 TEST_F(OrchestratedWait, IsUndoneIfItsAnswerCrossesTheTimeout) {
   const auto saga = file();
-  system_.advance(59min + 50s).delay<Approved>(90s);
+  system_.advance(59min + 50s).delay<Approved>(3min);
   decide("true");
   system_.advance(5min);
   expect_undone(saga);

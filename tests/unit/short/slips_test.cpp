@@ -11,7 +11,6 @@ namespace {
 
 struct Slip {
   std::string right, wrong, hint;
-  bool is_note = false;  ///< A correct program can have this contract.
 };
 
 void expect_hints(const std::string& contract, const std::vector<Slip>& slips) {
@@ -21,9 +20,9 @@ void expect_hints(const std::string& contract, const std::vector<Slip>& slips) {
     return tool({"check", "--strict", folder.path()});
   };
   EXPECT_EQ(check(contract).exit_code, 0);
-  for (const auto& [right, wrong, hint, is_note] : slips) {
+  for (const auto& [right, wrong, hint] : slips) {
     const auto answer = check(std::string(contract).replace(contract.find(right), right.size(), wrong));
-    EXPECT_EQ(answer.exit_code == 0, is_note) << right << "\n" << answer.output;
+    EXPECT_NE(answer.exit_code, 0) << right << "\n" << answer.output;
     EXPECT_THAT(answer.output, ::testing::HasSubstr("hint: " + hint));
   }
 }
@@ -88,14 +87,14 @@ TEST(Slips, ThatWouldStallASagaOrLoseARefundAreReported) {
                 {"message FreeSeat {", "message FreeSeat { uint32 score = 3;", "remove it from the command"}});
 }
 
-TEST(Slips, ASuccessThatIsOnlyNamedLikeARefusalGetsANote) {
+TEST(Slips, ASuccessThatIsNamedLikeARefusalIsReported) {
   auto contract = content(root() / "tests/unit/short/seating.proto");
   for (int rpc = 0; rpc < 2; ++rpc) contract.replace(contract.find("(Checked)"), 9, "(Rating)");
   contract +=
       "message Rating { oneof result { Checked checked = 1; Waived waived = 2; } } message Waived { string id = 1; "
       "uint32 score = 2; }";
   expect_hints(contract, {{"Waived waived = 2; } } message Waived", "RebateDenied waived = 2; } } message RebateDenied",
-                           "if it is a refusal", true}});
+                           "if it is a refusal"}});
 }
 
 TEST(Slips, ThatKeepATimeoutFromAnExternalPivotAreReported) {
