@@ -43,7 +43,9 @@ class CardShop final : public SimulatedSystem {
 
   /// Payments are pending in two runs of three. The bank loses a part of all requests.
   void begin(Stage& /*stage*/, std::uint64_t seed) override {
-    bank_.emplace().limit({.compares_requests = true, .refunds_by_id = true});
+    bank_.reset();
+    bank_ = std::make_unique<FakeProvider>();
+    bank_->limit({.compares_requests = true, .refunds_by_id = true});
     bank_->charges("/charges", {.success = R"({"status": "succeeded"})",
                                 .pending = seed % 3 == 0 ? "" : R"({"status": "pending"})"});
     bank_->withdraws("/charges/{}/cancel");
@@ -128,7 +130,7 @@ class CardShop final : public SimulatedSystem {
   Database orders_{quadrille::root() / "migrations/card/order"};
   Database payments_{quadrille::root() / "migrations/card/payment"};
   Database stock_{quadrille::root() / "migrations/card/shipping"};
-  std::optional<FakeProvider> bank_;
+  std::unique_ptr<FakeProvider> bank_;
   card::Order order_;
   card::Payment payment_;
   card::Shipping shipping_;

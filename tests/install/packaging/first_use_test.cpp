@@ -165,11 +165,11 @@ TEST_F(FirstUse, DevReportsABusyFolderABusyPortAndAnInvalidPort) {
   EXPECT_THAT(
       bash(R"sh(
     start_dev one.log quadrille dev --folder one --service a=a
-    quadrille dev --folder one || true
+    quadrille dev --folder one --service a=a || true
     mkdir -p two/ports
     cp one/ports/nats-1 two/ports
     echo 70000 > two/ports/postgresql
-    quadrille dev --folder two || true)sh"),
+    quadrille dev --folder two --service a=a || true)sh"),
       testing::ContainsRegex("another `quadrille dev` uses.*nats-1 gets a new one.*postgresql must hold a port"));
 }
 

@@ -34,14 +34,20 @@ TEST_F(ErasureOwner, ErasesTheCallsOfDeclinedCommandsUnlessTheyAreAnothers) {
     order["note"] = "decline";
     ASSERT_EQ(command("Order", order), 422);
   }
-  EXPECT_EQ(count("calls WHERE ended_command <> ''", "front"), 3);
+  EXPECT_THAT(output_of(1, erasing()), ::testing::HasSubstr("has an open call"));
+  const auto nats_url = system_->nats().url();
+  const auto listed =
+      nlohmann::json::parse(output_of(0, {"calls", "list", "--format", "json", "--nats-url", nats_url}));
+  ASSERT_EQ(listed.size(), 3U) << listed;
+  for (const auto& call : listed)
+    output_of(0, {"calls", "settle", call.at("key"), "--dismiss", "--why", "declined", "--nats-url", nats_url});
   output_of(0, erasing());
   EXPECT_THAT(places_of(planted), ::testing::IsEmpty());
   EXPECT_THAT(places_of(other_address), ::testing::IsEmpty());
   EXPECT_THAT(places_of(bystander), ::testing::Contains("front quadrille.calls"));
 
   sql("UPDATE quadrille.calls SET expires_at = now() - interval '1 hour'", "front");
-  EXPECT_TRUE(has("front", "calls WHERE ended_command <> ''", 0));
+  EXPECT_TRUE(has("front", "calls WHERE request <> ''", 0));
 }
 
 TEST_F(ErasureOwner, ErasesTheStepRecordOfAFailedCommandWithoutACall) {
