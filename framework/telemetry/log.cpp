@@ -81,11 +81,17 @@ struct Log::Sink {
   explicit Sink(spdlog::logger its_logger) : logger(std::move(its_logger)) {}
 
   void put(Level level, const std::string& line) {
+    const auto write_to = [&](spdlog::logger& target) {
+      target.log(to_spdlog(level), "{}", line);
+      // After a crash or a step that hangs, the process ends without destructors.
+      if (level >= Level::warn) target.flush();
+    };
     const auto of_program = ProgramLogger::instance().get();
-    auto& target = of_program ? *of_program : logger;
-    target.log(to_spdlog(level), "{}", line);
-    // After a crash or a step that hangs, the process ends without destructors.
-    if (level >= Level::warn) target.flush();
+    try {
+      write_to(of_program ? *of_program : logger);
+    } catch (...) {  // an asynchronous logger throws after spdlog::shutdown(), and destructors log too
+      write_to(logger);
+    }
   }
 
   spdlog::logger logger;

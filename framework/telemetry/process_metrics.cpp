@@ -103,7 +103,12 @@ Families ExposedMetrics::collect() const {
 
 std::string ExposedMetrics::page() const {
   auto all = collect();
-  merge_families(all, ProgramMetrics::instance().collect());
+  auto of_program = ProgramMetrics::instance().collect();
+  // Prometheus rejects a whole page on which one name has two types or a series occurs twice.
+  for (auto& family : of_program)
+    if (std::ranges::count(all, family.name, &prometheus::MetricFamily::name) > 0)
+      family.name.insert(0, "application_");
+  merge_families(all, std::move(of_program));
   return prometheus::TextSerializer().Serialize(all);
 }
 

@@ -14,7 +14,7 @@ namespace quadrille {
 
 /// Adds the program's own metrics, such as a prometheus::Registry, to `/metrics` of all participants in this process,
 /// for as long as the program keeps them. Any thread may call this at any time. The program links prometheus-cpp
-/// itself.
+/// itself. A metric that has the name of one of Quadrille's gets the prefix `application_`.
 void serve_metrics(std::weak_ptr<prometheus::Collectable> metrics);
 
 }  // namespace quadrille

@@ -50,6 +50,17 @@ TEST_F(OwnLogger, GetsALineThatHasBothLevels) {
   EXPECT_THAT(lines.str(), ::testing::MatchesRegex("till error [{][^\n]*\"text\":\"failed\"[}]\n"));
 }
 
+TEST_F(OwnLogger, ThatThrowsLeavesItsLineToStandardError) {
+  struct Closed : spdlog::logger {
+    using logger::logger;
+    void flush_() override { throw std::runtime_error("no thread pool"); }
+  };
+  log_to(std::make_shared<Closed>("closed"));
+  ::testing::internal::CaptureStderr();
+  Log("order", Level::info, Format::text).warn("kept");
+  EXPECT_THAT(::testing::internal::GetCapturedStderr(), HasSubstr("kept"));
+}
+
 std::string scrape_of_participants() {
   return prometheus::TextSerializer().Serialize(participant_metrics()->Collect());
 }
@@ -81,6 +92,17 @@ TEST(OwnMetrics, AreOnAParticipantsPageOnceAndWhileTheProgramKeepsThem) {
   EXPECT_THAT(scrape_of_participants(), Not(HasSubstr("carts_total")));
   registry.reset();
   EXPECT_THAT(exposed.page(), Not(HasSubstr("carts_total")));
+}
+
+TEST(OwnMetrics, GetAPrefixIfTheyHaveTheNameOfAParticipantsMetric) {
+  const Metrics order("order");
+  const ExposedMetrics exposed(order, [] {});
+  const auto registry = std::make_shared<prometheus::Registry>();
+  prometheus::BuildCounter().Name("lanes_held").Register(*registry).Add({}).Increment(3);
+  serve_metrics(registry);
+  const auto page = exposed.page();
+  EXPECT_THAT(page, ::testing::AllOf(HasSubstr("\napplication_lanes_held 3"), HasSubstr("\nlanes_held{")));
+  EXPECT_EQ(page.find("# TYPE lanes_held "), page.rfind("# TYPE lanes_held "));
 }
 
 }  // namespace
