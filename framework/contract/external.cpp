@@ -140,6 +140,8 @@ std::vector<ConsumerSpec> external_consumers(const Model& model, const Participa
 
 std::optional<std::string> decode_external(const EventType& type, const Message& message,
                                            google::protobuf::Message& event) try {
+  // The server stores such a message without a body when the last one of a subject expires or is deleted.
+  if (message.headers.contains("Nats-Marker-Reason")) return std::nullopt;
   const auto& format = type.format;
   const auto pattern = subject_tokens(type.subject_pattern());
   auto tokens = subject_tokens(message.subject);

@@ -10,6 +10,8 @@
 #include <google/protobuf/util/json_util.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
+#include <array>
 #include <functional>
 #include <sstream>
 
@@ -59,6 +61,32 @@ std::string enum_words(std::string_view name) {
     words += std::string_view("-. /:").find(c) == std::string_view::npos ? c : '_';
   }
   return lower_case(words);
+}
+
+/// Whether the first value is named like RESULT_UNSPECIFIED. It stands for an unknown name.
+bool begins_with_placeholder(const google::protobuf::EnumDescriptor& type) {
+  constexpr std::array placeholders{"unspecified", "unknown", "undefined", "unrecogni", "unhandled", "unset", "not_set",
+                                    "invalid",     "ignore",  "default",   "other",     "none",      "_no_"};
+  const auto first = "_" + lower_case(std::string(type.value(0)->name())) + "_";
+  return std::ranges::any_of(placeholders, [&](const char* word) { return first.find(word) != std::string::npos; });
+}
+
+/// The number is negative, so that it does not get a meaning in stored events when the enum gains its next value.
+int number_outside(const google::protobuf::EnumDescriptor& type) {
+  int number = -1;
+  while (type.FindValueByNumber(number) != nullptr) --number;
+  return number;
+}
+
+/// An unknown name never reads as a first value that has a meaning of its own, such as PAID.
+json enum_value_named(const std::string& name, const FieldDescriptor& field) {
+  const auto& type = *field.enum_type();
+  if (const auto* named = find_enum_value(type, name)) return std::string(named->name());
+  if (name.empty() || begins_with_placeholder(type)) return std::string(type.value(0)->name());
+  if (!holds_any_enum_number(field))
+    throw JsonError("field " + std::string(field.name()) +
+                    " has a value that its proto2 enum lacks; add it, or begin the enum with an UNSPECIFIED value");
+  return number_outside(type);
 }
 
 }  // namespace
@@ -117,10 +145,7 @@ void read_external_json(const json& body, const std::string& path, google::proto
   auto object = *data;
   convert_object(object, *message.GetDescriptor(), Direction::incoming, [](json& value, const FieldDescriptor& field) {
     if (field.type() == FieldDescriptor::TYPE_STRING && value.is_number_integer()) value = value.dump();
-    const auto* names = field.enum_type();
-    if (names == nullptr || !value.is_string()) return;
-    const auto* named = find_enum_value(*names, value.get<std::string>());
-    value = std::string((named != nullptr ? named : names->value(0))->name());
+    if (field.enum_type() != nullptr && value.is_string()) value = enum_value_named(value.get<std::string>(), field);
   });
   if (const auto error = read_json_message(object.dump(), message)) throw JsonError(*error);
 }

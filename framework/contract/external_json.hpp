@@ -30,7 +30,8 @@ inline constexpr std::string_view header_place = "header:";
 [[nodiscard]] const google::protobuf::EnumValueDescriptor* find_enum_value(const google::protobuf::EnumDescriptor& type,
                                                                            const std::string& text);
 
-/// Reads the object at `path`. Ignores unknown fields and enum names, and accepts integers for string fields.
+/// Reads the object at `path`. Ignores unknown fields, and accepts integers for string fields. An unknown enum name
+/// reads as the enum's placeholder, or else as a number that equals none of its values.
 void read_external_json(const nlohmann::json& body, const std::string& path, google::protobuf::Message& message);
 
 /// Uses the field names of the .proto file or an explicit json_name, and writes zero values and 64-bit numbers.

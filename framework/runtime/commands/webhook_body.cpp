@@ -1,14 +1,12 @@
 #include "runtime/commands/webhook_body.hpp"
 
 #include "contract/external_json.hpp"
-#include "contract/protobuf_compat.hpp"
 #include "core/lower_case.hpp"
 #include "core/strict_json.hpp"
 #include "core/text_file.hpp"
 #include "http/routes.hpp"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 
 namespace quadrille::runtime {
@@ -55,40 +53,12 @@ std::optional<std::vector<std::size_t>> indexes_of(const nlohmann::json& list) {
   return indexes;
 }
 
-/// Whether the first value is named like RESULT_UNSPECIFIED. It stands for an unknown name.
-bool begins_with_placeholder(const google::protobuf::EnumDescriptor& type) {
-  constexpr std::array placeholders{"unspecified", "unknown", "undefined", "unrecogni", "unhandled", "unset", "not_set",
-                                    "invalid",     "ignore",  "default",   "other",     "none",      "_no_"};
-  const auto first = "_" + lower_case(std::string(type.value(0)->name())) + "_";
-  return std::ranges::any_of(placeholders, [&](const char* word) { return first.find(word) != std::string::npos; });
-}
-
-/// The number is negative, so that it does not get a meaning in stored events when the enum gains its next value.
-int number_outside(const google::protobuf::EnumDescriptor& type) {
-  int number = -1;
-  while (type.FindValueByNumber(number) != nullptr) --number;
-  return number;
-}
-
-/// Keeps an unknown name from reading as a first value that has a meaning of its own, such as PAID.
-void fit_enum_name(nlohmann::json& value, const google::protobuf::FieldDescriptor& field) {
-  const auto& type = *field.enum_type();
-  const auto name = value.get<std::string>();
-  if (name.empty() || contract::find_enum_value(type, name) != nullptr) return;
-  if (begins_with_placeholder(type)) return;
-  if (!contract::holds_any_enum_number(field))
-    throw JsonError("field " + std::string(field.name()) +
-                    " has a value that its proto2 enum lacks; add it, or begin the enum with an UNSPECIFIED value");
-  value = number_outside(type);
-}
-
 bool fit_object(nlohmann::json& object, const google::protobuf::Descriptor& type, bool is_form);
 
 /// Gives a value the shape of its field, and refuses one that would be read as something else.
 void fit_field(nlohmann::json& value, const google::protobuf::FieldDescriptor& field, bool is_form) {
   const auto& element = field.is_map() ? *field.message_type()->map_value() : field;
   const auto fit = [&](nlohmann::json& one) {
-    if (element.enum_type() != nullptr && one.is_string()) fit_enum_name(one, element);
     return element.message_type() == nullptr || fit_object(one, *element.message_type(), is_form);
   };
   const bool is_list = field.is_repeated() && !field.is_map();

@@ -103,6 +103,14 @@ TEST(ExternalMessages, RoundTripInEachFormatAndDamageIsAnError) {
   }
 }
 
+TEST(ExternalMessages, AMarkerOfTheServerIsNoEvent) {
+  auto type = bought_type();
+  type.format = make<v1::Format>("protobuf: true");
+  retail::Bought read;
+  EXPECT_TRUE(contract::decode_external(type, {"store.events", {{"Nats-Msg-Id", "7"}}, ""}, read));
+  EXPECT_FALSE(contract::decode_external(type, {"store.events", {{"Nats-Marker-Reason", "MaxAge"}}, ""}, read));
+}
+
 TEST(ExternalMessages, TheKeyOfARejectedMessageIsStillRead) {
   retail::Bought read;
   const std::string body = R"({"type": "basket.bought", "data": {"orderId": 4, "cents": 7.5}})";

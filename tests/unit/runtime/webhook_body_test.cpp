@@ -1,4 +1,5 @@
 // A webhook is read as its sender meant it, or is refused.
+#include "contract/external_json.hpp"
 #include "core/strict_json.hpp"
 #include "support/webhook_command.hpp"
 
@@ -26,6 +27,12 @@ TEST(WebhookFields, AJsonNamePrecedesTheNameOfAnyField) {
   expect_webhook("id=7&own_id=a", "id: 'a' their_id: 7");
   expect_webhook("total=5&gross=", "");
   expect_webhook("extra.code=7", "code: '7'");
+}
+
+TEST(ImportedFields, AnUnknownEnumNameIsNotTheFirstValue) {
+  const auto event = support::webhook_command();
+  contract::read_external_json({{"kinds", {"PREPAID", "CREDIT"}}}, "", *event);
+  EXPECT_EQ(event->ShortDebugString(), "kinds: -1 kinds: CARD_KIND_CREDIT");
 }
 
 TEST(WebhookFields, AnEnumNeedsNoPrefix) {
