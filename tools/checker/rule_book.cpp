@@ -182,10 +182,12 @@ const std::vector<RuleText>& rule_book() {
       {"QDR170", "an event without a key", "It has no stream, and therefore no ordering or version check.",
        "Mark the string field that names its aggregate with [(quadrille.v1.field).key = true]."},
       {"QDR171", "a key that changes on the way",
-       "The events of one saga go to different streams, with no common ordering, version check or key.",
-       "Use one key through the saga; where another aggregate begins, set new_instance: true."},
+       "The events of one saga go to different streams, with no common ordering, version check or key. "
+ "A text key that becomes an integer parks order 007.",
+       "Use one key of one type through the saga; where another aggregate begins, set new_instance: true."},
       {"QDR172", "personal data in an event",
-       "Events are copied widely, and `quadrille erase` does not reach backups, exported files or other systems.",
+       "Events are copied widely, and `quadrille erase` does not reach backups, exported files or other systems. "
+"A field that gets such data by name and lacks its mark is never hidden or erased.",
        "Record a reference instead, or add an INDIRECT field by which `quadrille erase` finds the person and waive "
        "this."},
       {"QDR173", "a change that breaks the wire format",

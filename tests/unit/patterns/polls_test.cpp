@@ -170,11 +170,11 @@ TEST_F(Poll, IsRerunWithoutATimerAfterItsSuccess) {
   EXPECT_EQ(std::ranges::count(steps, "Wake"), 1) << report.DebugString();
 }
 
-TEST_F(Poll, GoesOnAsBeforeIfItsTimerNamesTheStep) {
+TEST_F(Poll, IsAnErrorIfItsTimerNamesTheStepBecauseItWouldGoOn) {
   edit("armed_by: 'Busy'", "armed_by: 'Ask'");
   EXPECT_THAT(complaints(), ::testing::AllOf(HasSubstr("QDR145"), HasSubstr("armed_by: \"Busy\"")));
   const auto findings = checker::check(*contracts_);
-  EXPECT_EQ(std::ranges::find(findings, "QDR145", &checker::Finding::code)->severity, checker::Severity::warning);
+  EXPECT_EQ(std::ranges::find(findings, "QDR145", &checker::Finding::code)->severity, checker::Severity::error);
   start({{"Ask", {"ready"}}});
   world_.advance(15s);
   EXPECT_EQ(std::ranges::count(events(), "Ready"), 2);

@@ -1,5 +1,6 @@
 // Designs in which the runtime's four rules would not do what their author means.
 #include "checker/rules.hpp"
+#include "checker/rules/polls.hpp"
 #include "checker/unsound.hpp"
 #include "contract/identity.hpp"
 #include "contract/open_events.hpp"
@@ -59,8 +60,7 @@ bool stays_empty(const Graph& graph, Graph::Node done, Graph::Node undo, const c
                  const contract::Field& field) {
   if (field.name == event.key_field) return false;
   if (contract::may_be_summed(graph.model(), event, field)) return true;
-  const bool is_amount_of_the_step = !field.text && emits_field(graph, done, field.name);
-  if (is_amount_of_the_step && !graph.step(undo).passes_on) return true;
+  if (!field.text && emits_field(graph, done, field.name)) return true;
   const auto lacks_it = [&](const std::string& trigger) {
     return graph.model().events.at(trigger).find_field(field.name) == nullptr;
   };
@@ -408,6 +408,7 @@ std::vector<Finding> unsound_designs(const contract::Model& model) {
     if (view.nodes.size() <= SagaFlow::largest) flows.emplace_back(graph, view);
   std::vector<Finding> findings;
   find_unenforced({graph, flows, findings}, Stalls::certain);
+  check_runaway_polls({graph, flows, findings});
   return findings;
 }
 

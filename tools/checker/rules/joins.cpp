@@ -125,7 +125,7 @@ void join_that_a_result_starves(const Context& context, const SagaFlow& saga, Gr
       if (!can_come(result) || std::ranges::any_of(saga.events(), can_end)) continue;
       const auto missing = std::ranges::find_if_not(triggers, can_come);
       if (missing == triggers.end() || std::ranges::none_of(triggers, can_come)) continue;
-      return context.add("QDR113", Severity::warning, {join, result, *missing},
+      return context.add("QDR113", Severity::error, {join, result, *missing},
                          graph.label(join) + " waits for " + graph.label(*missing) + ", which cannot come once " +
                              graph.label(step) + " has emitted " + graph.label(result) + ", so the saga may never end",
                          "if one of its events is enough, join them with ANY; otherwise let " + graph.label(result) +

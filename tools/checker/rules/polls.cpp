@@ -78,14 +78,18 @@ std::string repair_of(const Graph& graph, const RunawayPoll& poll, Graph::Node t
 }
 
 void check_polls(const Context& context) {
-  const auto& graph = context.graph;
   for (const auto& saga : context.sagas)
     for (const auto step : saga.steps()) poll_that_gives_up_in_debt(context, saga, step);
+  check_runaway_polls(context);
+}
+
+void check_runaway_polls(const Context& context) {
+  const auto& graph = context.graph;
   for (const auto& saga : context.sagas)
     for (const auto timer : saga.steps()) {
       const auto poll = runaway_poll(saga, timer);
       if (!poll) continue;
-      context.add("QDR145", Severity::warning, {timer, poll->step, poll->result},
+      context.add("QDR145", Severity::error, {timer, poll->step, poll->result},
                   graph.label(poll->result) + " also arms " + graph.label(timer) + ", so " + graph.label(poll->step) +
                       " and what follows it run again after that result",
                   repair_of(graph, *poll, timer), {}, saga.saga().name);

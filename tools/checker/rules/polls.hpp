@@ -19,5 +19,7 @@ struct RunawayPoll {
 
 /// QDR145
 void check_polls(const Context& context);
+/// The part of it that holds for a single file too.
+void check_runaway_polls(const Context& context);
 
 }  // namespace quadrille::checker
