@@ -1,5 +1,6 @@
 #include "app/recovery/guard.hpp"
 
+#include "app/recovery/event_shapes.hpp"
 #include "app/recovery/query.hpp"
 #include "contract/topology.hpp"
 #include "quadrille/exit_code.hpp"
@@ -30,6 +31,7 @@ Guard::Guard(const runtime::Part& part, Store& store, Broker& broker, const runt
       admin_(broker),
       context_{part.name(), store, broker, admin_, topology_, log} {
   claim_database(store, part.name());
+  require_same_shapes(store, part);
   const auto check = [&] {
     try {
       refuse_restored_database(store, part, admin_, topology_);
