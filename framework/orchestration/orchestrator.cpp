@@ -109,7 +109,7 @@ struct Orchestrator::Conduct {
         throw Error(Disposition::park,
                     "pivot " + reply.rpc + " of saga " + progress.saga_id() +
                         " has succeeded after it had refused, and the saga is compensated: reverse its effect by hand, "
-                        "discard this message, and let the step give a repeated command its first answer",
+                        "and discard this message",
                     ReasonClass::contract);
   }
   void check_size(const google::protobuf::Message& context, const v1::SagaMove& move) const {

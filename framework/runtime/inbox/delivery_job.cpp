@@ -87,7 +87,7 @@ bool DeliveryJob::replaces_pending_copy(JobRows& rows) const {
 }
 
 bool DeliveryJob::admit(JobRows& rows) {
-  is_skipped_ = command_.has_succeeded(rows);
+  is_skipped_ = command_.is_answered(rows);
   replaces_copy_ = replaces_pending_copy(rows);
   if (replaces_copy_) rows.order.release(stream(), version());
   verdict_ = judge(facts(rows));

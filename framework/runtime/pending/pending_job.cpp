@@ -70,7 +70,7 @@ void PendingJob::request(RowRequest& rows) {
 }
 
 bool PendingJob::admit(JobRows& rows) {
-  is_skipped_ = command_.has_succeeded(rows);
+  is_skipped_ = command_.is_answered(rows);
   verdict_ = judge_row(rows);
   if (verdict_ != Verdict::next) return false;
   if (!needs_run()) return true;

@@ -241,19 +241,18 @@ TEST(ManualExamples, OrchestratorOnlyRepeatsASilentPivot) {
 
 /// Refuses the first command and obeys its repetition.
 struct FickleAirline : holiday::steps::Airline {
-  BookResult book(const holiday::BookFlight&, Step& step, const State& flight) override {
+  BookResult book(const holiday::BookFlight&, Step&, const State& flight) override {
     if (flight.empty()) return holiday::FlightRefused{};
-    if (flight.has<holiday::FlightBooked>()) return step.already_recorded();
     return holiday::FlightBooked{};
   }
 };
 
-TEST(ManualExamples, OrchestratorReportsAPivotThatSucceedsAfterItsRefusal) {
+TEST(ManualExamples, OrchestratorReportsAPivotThatSucceedsAfterItHasForgottenItsRefusal) {
   using namespace holiday;
-  Choreography travel;
-  travel.add<Agency>().add<Hotel>().add<FickleAirline>().resource("hotel", "rome", 1).away("airline");
+  Choreography travel(1, Choreography::CatchUp::off);
+  travel.add<Agency>().add<Hotel>().add<FickleAirline>().resource("hotel", "rome", 1).delay<FlightRefused>(90s);
   travel.when(message<BookTrip>("trip_id: '1' city: 'rome'"));
-  travel.advance(2min).back("airline").advance(1min);
+  travel.delay<BookFlight>(std::chrono::days(31)).advance(std::chrono::days(32));
   EXPECT_THAT(travel.stuck("agency"), testing::ElementsAre(testing::HasSubstr("succeeded after it had refused")));
 }
 
