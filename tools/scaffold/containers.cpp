@@ -56,6 +56,7 @@ std::string dashed(std::string name) {
 
 void add_containers(Edits& edits, const Project& project, const std::string& participant) {
   const TemplateValues values{{"project", project.name()},
+                              {"dashed_project", dashed(project.name())},
                               {"participant", participant},
                               {"dashed_participant", dashed(participant)},
                               {"program", project.form() == Form::short_form ? project.name() : participant}};

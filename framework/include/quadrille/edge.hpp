@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -24,11 +25,14 @@ struct Webhook {
   };
 };
 
+/// For NoticeOptions::id: the provider sends no value that identifies a delivery, so each delivery is new.
+inline constexpr const char* no_id = "(no id)";
+
 /// Which of a provider's webhooks a step gets, and how they are read. A place is a dotted path in the JSON body or form,
 /// such as "data.object.id" or "items.0.id", or "header:Name". A `*` in place of an index makes each element of that
 /// array a notice.
 struct NoticeOptions {
-  std::string id{};    ///< place of the value that identifies a repeated delivery; without it, each delivery is new
+  std::string id{};    ///< place of the value that identifies a repeated delivery, or quadrille::no_id. Required.
   std::string data{};  ///< path of the object with the command's fields; default: the whole body
   /// Checks the signature before anything else; see quadrille/signature.hpp. False is answered with 401. Required.
   std::function<bool(const Webhook::Request&)> verify{};
@@ -105,6 +109,10 @@ class Edge {
     };
   }
 
+  /// Any caller may use the routes at `path`, unless access() refuses them. With the setting `http-caller`, a route needs
+  /// this, caller_field() or access(), or the service does not start.
+  void open_to_all(std::string path) { callers_.open_paths.insert(std::move(path)); }
+
   /// GET `path`?NAME=VALUE answers with a page of the rows of `statement`, a SELECT with an ORDER BY. The fields of
   /// `Query` are the query parameters, and are bound to $1, $2, ... in the order of their declaration. A field is
   /// required unless it is `optional`, and is then NULL when absent. Each field of `Row` is filled from the column of
@@ -158,6 +166,7 @@ class Edge {
   struct Callers {
     std::map<const google::protobuf::Descriptor*, std::string> fields;
     std::function<bool(const std::string& caller, const Aggregate&)> allows;
+    std::set<std::string> open_paths;
   };
   [[nodiscard]] const std::vector<NoticeRoute>& notices() const { return notices_; }
   [[nodiscard]] const Callers& callers() const { return callers_; }

@@ -13,8 +13,41 @@ bool is_short_ascii(const std::string& name) {
          std::ranges::all_of(name, [](char c) { return c >= 0x20 && c < 0x7f; });
 }
 
+void Callers::require_closed_routes(const Part& part) const {
+  if (header_.empty()) return;
+  const auto& declared = edge_.callers();
+  std::string lines;
+  const auto require = [&](bool is_closed, const std::string& path, const std::string& line) {
+    if (!is_closed && !declared.open_paths.contains(path))
+      lines += "\n  " + line + "  or  edge.open_to_all(\"" + path + "\");";
+  };
+  const auto field_line = [](const google::protobuf::Descriptor& type) {
+    return "edge.caller_field<" + std::string(type.name()) + ">(\"FIELD\");";
+  };
+  const std::string access_line = "edge.access<Folded>(FUNCTION);";
+  const bool has_access = declared.allows != nullptr;
+  for (const auto& route : edge_.commands()) {
+    const auto& type = *route.make()->GetDescriptor();
+    // A new aggregate has no state for `access`, so a customer could order on another's account.
+    const bool starts_saga = std::ranges::any_of(part.step(route.step).declared->emits(), [&](const auto& event) {
+      return part.event_type(event).has_role(v1::SagaRole::START);
+    });
+    require(declared.fields.contains(&type) || (has_access && !starts_saga), route.path,
+            starts_saga ? field_line(type) : access_line);
+  }
+  for (const auto& route : edge_.views()) require(has_access || route.needs_caller, route.path, access_line);
+  for (const auto& route : edge_.lists()) {
+    const auto* query = route.query == nullptr ? nullptr : route.query->GetDescriptor();
+    require(declared.fields.contains(query), route.path,
+            query == nullptr ? "a query message with a caller_field" : field_line(*query));
+  }
+  if (!lines.empty())
+    throw Error(Disposition::stop,
+                "with --http-caller, each route says who may use it; add to routes() of " + part.name() + ":" + lines);
+}
+
 void Callers::check_declarations() const {
-  const auto& [fields, allows] = edge_.callers();
+  const auto& [fields, allows, open_paths] = edge_.callers();
   const bool has_own_views = std::ranges::any_of(edge_.views(), &Edge::ViewRoute::needs_caller);
   if (header_.empty() && (!fields.empty() || has_own_views || allows))
     throw Error(Disposition::stop,

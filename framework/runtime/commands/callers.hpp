@@ -2,6 +2,7 @@
 
 #include "http/http_message.hpp"
 #include "quadrille/edge.hpp"
+#include "runtime/steps/part.hpp"
 
 #include <optional>
 #include <string>
@@ -11,14 +12,19 @@ namespace quadrille::runtime {
 /// Idempotency keys and caller names must fit into a database index.
 [[nodiscard]] bool is_short_ascii(const std::string& name);
 
+/// The value of the setting `http-caller` which states that anybody who can reach the service may use every route.
+inline constexpr const char* no_caller = "none";
+
 /// The identity of a request's caller, and what the routes make of it. Thread-safe.
 class Callers {
  public:
   /// `header` is the setting `http-caller`, and may be empty. The edge outlives this object.
-  Callers(const Edge& edge, std::string header) : edge_(edge), header_(std::move(header)) {}
+  Callers(const Edge& edge, std::string header) : edge_(edge), header_(header == no_caller ? "" : std::move(header)) {}
 
   /// Throws Error(stop) if the routes need an identity and no header is set, or if a caller field is wrong.
   void check_declarations() const;
+  /// Throws Error(stop) if callers are identified and a route does not say who may use it.
+  void require_closed_routes(const Part& part) const;
   /// The 401 for a request that has to name its caller and does not.
   [[nodiscard]] std::optional<http::Response> check(const http::Request& request) const;
   /// Empty if callers are not identified.

@@ -139,7 +139,8 @@ void add_behaviour(CLI::App& app, Settings& settings) {
       ->capture_default_str();
   app.add_option("--http-caller", settings.http_caller,
                  "Request header in which your reverse proxy names the authenticated caller, such as X-User. Each "
-                 "Idempotency-Key is then scoped to its caller, and a command or list without it gets a 401")
+                 "Idempotency-Key is then scoped to its caller, and a command or list without it gets a 401. "
+                 "Required outside loopback, where none opens every route to anybody who can connect")
       ->envname("QUADRILLE_HTTP_CALLER")
       ->type_name("HEADER");
   app.add_option("--metrics-listen", settings.metrics_listen,

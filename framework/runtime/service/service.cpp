@@ -5,11 +5,26 @@
 #include <algorithm>
 
 namespace quadrille::runtime {
+namespace {
+
+/// Webhooks are signed, and have no caller.
+void require_caller_setting(const Edge& edge, const Settings& settings) {
+  const bool has_callers = !edge.commands().empty() || !edge.views().empty() || !edge.lists().empty();
+  const bool is_exposed = !settings.http.empty() && !http::is_loopback(settings.http);
+  if (!has_callers || !is_exposed || !settings.http_caller.empty()) return;
+  throw Error(Disposition::stop,
+              "other machines can reach " + settings.http +
+                  "; set --http-caller to the header in which your proxy names the caller, or to none if anybody who "
+                  "can connect may use every route");
+}
+
+}  // namespace
 
 Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource& source, Broker& broker,
                  const Clock& clock, const telemetry::Log& log, telemetry::Instruments& instruments, Stopper& stopper,
                  const Settings& settings)
     : settings_(settings), topology_(deployed_topology(part, store, broker)), metered_(broker, instruments.metrics) {
+  require_caller_setting(edge, settings);
   topology_.replicas = settings.replicas;
   subscribe_durably(store, broker, topology_);
   std::set<std::string> notice_steps;

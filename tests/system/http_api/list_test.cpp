@@ -185,6 +185,10 @@ TEST_F(Lists, LeavesNothingInTheSession) {
 
 TEST_F(Lists, NeedsTheCallerIfCommandsDo) {
   settings_.http_caller = "X-User";
+  EXPECT_THAT([&] { start(); }, ::testing::ThrowsMessage<quadrille::Error>(::testing::HasSubstr(
+                                    R"(edge.caller_field<OrderQuery>("FIELD");  or  edge.open_to_all("/orders");)")));
+  edge_.open_to_all("/orders");
+  edge_.open_to_all("/echo");
   start();
   expect_problem("/orders?account=ada", 401, "X-User");
   EXPECT_EQ(send({.method = "GET", .path = "/orders?account=ada", .headers = {{"X-User", "ada"}}}).status, 200);

@@ -54,6 +54,8 @@ class EdgeTest : public ::testing::Test, public runtime::Stopper {
         "/broken", "Place", [](const auto& command) -> std::optional<std::string> {
           throw std::runtime_error("no account of " + command.order_id() + "; Canada is fine");
         });
+    edge.open_to_all("/orders");
+    edge.open_to_all("/broken");
     return edge;
   }();
   SystemClock clock_;

@@ -12,6 +12,7 @@ name: @project@
 
 x-environment: &environment
   QUADRILLE_HTTP: 0.0.0.0:8080
+  QUADRILLE_HTTP_CALLER: none  # the ports are published only on loopback
   QUADRILLE_LOG_FORMAT: json
 
 x-image: &image

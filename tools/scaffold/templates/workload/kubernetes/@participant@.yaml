@@ -24,6 +24,8 @@ spec:
           command: ["@program@", --config, production/@participant@.conf]
           env:
             - {name: QUADRILLE_HTTP, value: "0.0.0.0:8080"}
+            # Name the header in which your proxy identifies the caller. With none, each admitted pod may use every route.
+            - {name: QUADRILLE_HTTP_CALLER, value: none}
             - {name: QUADRILLE_LOG_FORMAT, value: json}
             # Requests are still served for this long after SIGTERM, while the Service stops sending them.
             - {name: QUADRILLE_STOP_DELAY, value: 10s}
@@ -48,7 +50,21 @@ spec:
   selector:
     matchLabels: {app.kubernetes.io/name: "@dashed_participant@"}
 ---
-# The API has no authentication, so put a proxy in front of it before you expose it.
+# The API has no authentication of its own. Give this label to your authenticating proxy and to Prometheus.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: "@dashed_participant@"
+  labels: {app.kubernetes.io/name: "@dashed_participant@"}
+spec:
+  podSelector:
+    matchLabels: {app.kubernetes.io/name: "@dashed_participant@"}
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - namespaceSelector: {}
+          podSelector: {matchExpressions: [{key: "@dashed_project@-client", operator: Exists}]}
+---
 apiVersion: v1
 kind: Service
 metadata:
