@@ -18,7 +18,7 @@ class AuditTrail {
     std::string message_id;
     std::string why;
     TimePoint at{};          ///< set by the store
-    std::string original{};  ///< bytes that an edit replaced
+    std::string original{};  ///< the payload that was edited or discarded
   };
   virtual void record(const Entry& entry) = 0;
   /// The newest first.

@@ -70,7 +70,9 @@ std::vector<WaitingMessage> PendingMessages::notices_in_line(std::string_view co
 void PendingMessages::wake_notices(std::string_view consumer, const std::map<StreamName, std::string>& aggregates) {
   for (const auto& [stream, aggregate] : aggregates)
     for (auto& notice : following(consumer, {{stream, 0}}, SIZE_MAX)) {
-      if (notice.attempts > 0 || notice.stuck) continue;
+      if (notice.stuck ? notice.waits_for != WaitsFor::saga : notice.attempts > 0) continue;
+      if (notice.stuck) notice.state = Waiting::retry;
+      notice.attempts = 0;
       notice.due_at = notice.first_failed_at;
       notice.reason = "waits for its turn";
       notice.waits_for = WaitsFor::turn;

@@ -3,6 +3,6 @@
 namespace quadrille::postgres {
 
 /// The newest migration of framework/ that this program relies on.
-inline constexpr const char* needed_migration = "framework/0041_unquoted_keys.sql";
+inline constexpr const char* needed_migration = "framework/0043_delivery_ids.sql";
 
 }  // namespace quadrille::postgres

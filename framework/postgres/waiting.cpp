@@ -35,8 +35,9 @@ constexpr Statement wake_after_item{"unblock the message after a fan-out item", 
 
 constexpr Statement wake_awaited{"wake the notices whose wait has opened", R"(
   UPDATE quadrille.waiting SET due_at = first_failed_at, reason = 'waits for its turn', waits_for = 'turn',
-    aggregate = $4
-  WHERE consumer || '' = $1 AND category = $2 AND key = $3 AND attempts = 0 AND NOT stuck)"};
+    aggregate = $4, attempts = 0, state = CASE WHEN stuck THEN )" STATE_RETRY R"( ELSE state END
+  WHERE consumer || '' = $1 AND category = $2 AND key = $3
+    AND ((attempts = 0 AND NOT stuck) OR (stuck AND waits_for = 'saga')))"};
 
 // The recursion finds the distinct steps in the index, so the backlog of one step is not read to reach another.
 // Earlier items hold up only a message in the state `behind`, because any other may be able to join them.

@@ -340,7 +340,12 @@ void CommandJob::store_response(JobRows& rows, const Decision& decision) {
   if (about.is_notice && ends_own_wait) remember_first_notice(rows.transaction, context_.part, *command_, decision);
   const auto response = response_to_store(decision);
   stored_ = response.value_or(IdempotencyKeys::Entry());
-  if (response) rows.responses[name_] = rows.new_responses[name_] = stored_;
+  if (!response) return;
+  rows.responses[name_] = stored_;
+  if (is_delivery_id(name_.key))
+    rows.new_deliveries[name_] = {stored_.request_hash, stored_.status, ""};  // its route has its own response
+  else
+    rows.new_responses[name_] = stored_;
 }
 
 std::optional<IdempotencyKeys::Entry> CommandJob::response_to_store(const Decision& decision) const {

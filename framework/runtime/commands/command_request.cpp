@@ -1,6 +1,7 @@
 #include "runtime/commands/command_request.hpp"
 
 #include "contract/json_message.hpp"
+#include "contract/message_value.hpp"
 #include "core/lower_case.hpp"
 #include "core/sha256.hpp"
 #include "core/strict_json.hpp"
@@ -10,14 +11,14 @@
 #include "runtime/commands/webhook_body.hpp"
 #include "telemetry/sampler.hpp"
 
-#include <google/protobuf/io/coded_stream.h>
-#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
 
 namespace quadrille::runtime {
 namespace {
+
+constexpr std::string_view delivery_prefix = "\nwebhook ";
 
 /// The content of an RFC 8941 string, without its parameters. Empty for a list. Any other value is a key as it stands.
 std::string unquote_idempotency_key(const std::string& value) {
@@ -38,29 +39,20 @@ std::string unquote_idempotency_key(const std::string& value) {
   return value;
 }
 
-/// Equal messages give equal bytes, even if they contain maps.
-std::string deterministic_bytes(const google::protobuf::Message& message) {
-  std::string bytes;
-  google::protobuf::io::StringOutputStream text(&bytes);
-  google::protobuf::io::CodedOutputStream output(&text);
-  output.SetSerializationDeterministic(true);
-  static_cast<void>(message.SerializeToCodedStream(&output));
-  output.Trim();
-  return bytes;
-}
-
 }  // namespace
 
 std::string webhook_key(const std::string& path, const std::string& delivery_id) {
-  return "\nwebhook " + sha256(path + "\n" + delivery_id);
+  return std::string(delivery_prefix) + sha256(path + "\n" + delivery_id);
 }
+
+bool is_delivery_id(std::string_view idempotency_key) { return idempotency_key.starts_with(delivery_prefix); }
 
 CommandRequest library_request(const google::protobuf::Message& command, const std::string& idempotency_key,
                                const TraceHeaders& caller) {
   if (idempotency_key.empty())
     throw Error(Disposition::park, "submit needs an idempotency key that is unique to the request");
   return {.idempotency_key = "\nlibrary " + sha256(idempotency_key),
-          .hash = sha256(deterministic_bytes(command)),
+          .hash = sha256(contract::canonical_bytes(command)),
           .trace_context = telemetry::sampler().next(join_trace_context(caller.traceparent, caller.tracestate)),
           .caller_traceparent = std::string(caller.traceparent)};
 }
@@ -118,7 +110,7 @@ std::variant<CommandRequest, http::Response> parse_command_request(const Edge::C
     return http::problem(400, "The body is not a valid " + std::string(command.GetDescriptor()->name()), *error);
   auto if_match = request.headers.contains("if-match") ? std::optional(request.header("if-match")) : std::nullopt;
   return CommandRequest{.idempotency_key = scope + key,
-                        .hash = sha256(route.path + "\n" + deterministic_bytes(command)),
+                        .hash = sha256(route.path + "\n" + contract::canonical_bytes(command)),
                         .trace_context = telemetry::sampler().next(
                             join_trace_context(request.header("traceparent"), request.header("tracestate"))),
                         .caller_traceparent = request.header("traceparent"),

@@ -37,6 +37,8 @@ struct CommandRequest {
 /// A provider may change the body of a repeated delivery, so only its id is compared.
 inline constexpr const char* webhook_hash = "webhook";
 [[nodiscard]] std::string webhook_key(const std::string& path, const std::string& delivery_id);
+/// Whether webhook_key() has made it.
+[[nodiscard]] bool is_delivery_id(std::string_view idempotency_key);
 
 /// For a command that the program itself submits.
 [[nodiscard]] CommandRequest library_request(const google::protobuf::Message& command,

@@ -7,10 +7,12 @@
 #include "runtime/calls/call_journal.hpp"
 #include "runtime/control/call_settlement.hpp"
 #include "runtime/control/control_messages.hpp"
+#include "runtime/engine/job_rows.hpp"
 #include "runtime/exports/exports.hpp"
 #include "runtime/steps/edited_retry.hpp"
 #include "runtime/steps/erased.hpp"
 #include "runtime/steps/rounds.hpp"
+#include "runtime/webhooks/stored_notice.hpp"
 
 #include <algorithm>
 #include <array>
@@ -42,6 +44,14 @@ std::optional<WaitingMessage> find_pending(PendingMessages& pending, const std::
   for (const auto& name : queues_of(participant))
     if (auto message = pending.find_waiting(queue = name, message_id)) return message;
   return std::nullopt;
+}
+
+/// The operator has dealt with the notice, so another delivery of it is a duplicate.
+void remember_delivery(Transaction& transaction, const WaitingMessage& notice) {
+  const auto request = NoticeTerms(notice).request;
+  const IdempotencyKeys::Name name{notice.step, request.idempotency_key};
+  if (!is_delivery_id(name.key) || !transaction.idempotency().find(std::span(&name, 1)).empty()) return;
+  transaction.idempotency().put({{name, {request.hash, 200, ""}}}, delivery_retention);
 }
 
 }  // namespace
@@ -101,7 +111,8 @@ bool Acts::discard(const std::string& message_id) {
     say_act(*transaction, speaker_, *stuck, "discard", hand_, clock_.now());
     say_resumed(*transaction, speaker_, *stuck, v1::StepResumed::DISCARDED, hand_.why, clock_.now());
   }
-  record(*transaction, "discard", message_id);
+  if (message->kind == PendingKind::notice) remember_delivery(*transaction, *message);
+  record(*transaction, "discard", message_id, message->message.payload);
   transaction->commit();
   store_.ring();
   return true;

@@ -60,6 +60,36 @@ std::string key_of(const google::protobuf::Message& message) {
   return field == nullptr ? std::string() : contract::key_text(message, *field);
 }
 
+/// Moves the fields that `named` has from `edit` into `content`, and leaves all others as they are. A list or a map is
+/// replaced whole, and null clears a field.
+void apply_edit(const nlohmann::json& named, google::protobuf::Message& edit, google::protobuf::Message& content) {
+  const auto& type = *content.GetDescriptor();
+  const auto& reflection = *content.GetReflection();
+  for (int i = 0; i < type.field_count(); ++i) {
+    const auto* field = type.field(i);
+    const auto value = named.find(contract::member_name(named, *field));
+    if (value == named.end()) continue;
+    const auto* inner = field->is_repeated() ? nullptr : field->message_type();
+    const bool has_own_fields = inner != nullptr && inner->file()->package() != "google.protobuf";
+    if (value->is_null())
+      reflection.ClearField(&content, field);
+    else if (has_own_fields && !value->contains(contract::bytes_member))
+      apply_edit(*value, *reflection.MutableMessage(&edit, field), *reflection.MutableMessage(&content, field));
+    else
+      reflection.SwapFields(&content, &edit, {field});
+  }
+}
+
+/// The same for the JSON of another service. A body that is no JSON object is replaced.
+std::string edited_import(const std::string& body, const std::string& edit) try {
+  auto document = parse_strict_json(body);
+  if (!document.is_object() || document.contains("undecoded")) return edit;
+  document.merge_patch(parse_strict_json(edit));
+  return document.dump();
+} catch (const JsonError&) {
+  return edit;  // the next import validates it
+}
+
 }  // namespace
 
 void set_failure(control::v1::Answer& answer, Why::Kind kind, const std::string& why) {
@@ -131,13 +161,19 @@ std::string payload_from_json(const WaitingMessage& message, const std::string& 
   const auto normalized = normalize_json(json);
   // What was shown without personal data must not come back as if those words were the data.
   if (normalized.find("\"(personal)\"") != std::string::npos)
-    throw will_not_do("it contains the placeholder (personal); request the message with its personal data");
-  if (is_import(message.message)) return json;  // the next import validates it
+    throw will_not_do("it contains the placeholder (personal); leave that field out to keep its value");
+  if (is_import(message.message)) return edited_import(message.message.payload, json);
   const auto type = header(message, "ce-type");
   const auto content = new_message(type);
   if (!content) throw will_not_do("this program was not built with event type '" + type + "'");
-  if (const auto error = contract::read_exact_json(normalized, *content))
+  const auto edit = new_message(type);
+  if (const auto error = contract::read_exact_json(normalized, *edit))
     throw will_not_do("it is not a " + type + " as JSON: " + *error);
+  const auto named = parse_strict_json(normalized);
+  if (content->ParseFromString(message.message.payload) && !named.contains(contract::bytes_member))
+    apply_edit(named, *edit, *content);
+  else
+    content->CopyFrom(*edit);  // no field of the original can be read
   if (const auto key = key_of(*content); key != header(message, "ce-subject"))
     throw will_not_do("its key is '" + key + "', and the message is about '" + header(message, "ce-subject") +
                       "': an edit cannot move it to another stream");

@@ -13,7 +13,9 @@ namespace quadrille::runtime {
 
 /// How long the response to an idempotency key is stored.
 inline constexpr std::chrono::hours response_retention{24};
-/// How long an orchestrator's command is known to have succeeded.
+/// Providers resend for days, so only `quadrille archive expire` removes the id of a webhook.
+inline constexpr std::chrono::days delivery_retention{36'500};
+/// How long an orchestrator's command is known to be answered.
 inline constexpr std::chrono::days executed_command_retention{30};
 
 struct StreamVersion {
@@ -55,6 +57,7 @@ struct JobRows {
   std::vector<WaitingMessage> new_pending;
   std::vector<WaitingMessage> new_notices;
   IdempotencyKeys::Entries new_responses;
+  IdempotencyKeys::Entries new_deliveries;     ///< of webhooks
   IdempotencyKeys::Entries executed_commands;  ///< of orchestrators
 
   /// Locked until the transaction ends. A row that no job has requested costs a round trip.

@@ -311,6 +311,7 @@ void StepTransaction::write_rows(Batch& batch) {
   rows.versions.store(transaction, participant);
   if (!rows.new_pending.empty()) transaction.pending().put_waiting(participant, rows.new_pending);
   if (!rows.new_responses.empty()) transaction.idempotency().put(rows.new_responses, response_retention);
+  if (!rows.new_deliveries.empty()) transaction.idempotency().put(rows.new_deliveries, delivery_retention);
   if (!rows.executed_commands.empty())
     transaction.idempotency().put(rows.executed_commands, executed_command_retention);
   if (!correlations_.empty()) transaction.sagas().correlate_last(correlations_, all_bound_);

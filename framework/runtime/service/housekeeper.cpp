@@ -84,7 +84,7 @@ void Housekeeper::sample_pending(Transaction& transaction) {
   for (const auto& queue : queues_of(context_.part.name()))
     for (const auto& count : transaction.pending().count_waiting(queue, max_counted_rows)) {
       waiting[name_of(count.state)] += count.messages;
-      if (queue == notice_queue(context_.part.name())) notices += count.messages;
+      if (queue == notice_queue(context_.part.name()) && count.state != Waiting::parked) notices += count.messages;
       if (count.stuck) stuck[count.reason_class] += count.messages;
     }
   notices_.note_stored(notices);

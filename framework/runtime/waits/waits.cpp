@@ -48,7 +48,6 @@ Wait find_later_result(const Part& part, const PlannedStep& step, Transaction& t
   const auto openers = first.emits();
   Wait wait;
   for_each_event(transaction, part.stream_of(key), first_page, [&](const Event& event) {
-    wait.has_events = true;
     for (const auto& message : part.read(event.type, event.payload)) {
       const std::string type(message->GetTypeName());
       if (std::ranges::count(openers, type) == 0) continue;
@@ -72,7 +71,6 @@ class WaitReader {
       : part_(part), step_(step), key_(key), value_(value) {}
 
   void read(const Event& event) {
-    wait_.has_events = true;
     for (const auto& message : part_.read(event.type, event.payload)) read(event, *message);
   }
 
@@ -112,7 +110,7 @@ class WaitReader {
   }
 
   void open(const Event& event) {
-    wait_ = {.state = Wait::State::open, .cause = cause_of(event), .has_events = true, .opened_at = event.recorded_at};
+    wait_ = {.state = Wait::State::open, .cause = cause_of(event), .opened_at = event.recorded_at};
     opening_scope_ = Scope::of(event.traceparent);
     since_decision_.clear();
     can_resume_ = !rules_.resumed_by.empty() && !resumed_.contains(event.saga_id);
@@ -135,7 +133,7 @@ class WaitReader {
     const auto* known = is_for_newest_saga_ ? part_.model().find_event(type) : nullptr;
     if (known != nullptr && known->has_role(v1::SagaRole::START)) {
       // Another saga has begun, and has not come to the wait yet.
-      if (!is_pending() && !is_of_its_saga(event)) wait_ = {.has_events = true};
+      if (!is_pending() && !is_of_its_saga(event)) wait_ = {};
       return;
     }
     const bool forecloses = rules_.foreclosed_by.contains(type);
@@ -146,8 +144,7 @@ class WaitReader {
     wait_ = {.state = Wait::State::over,
              .cause = cause_of(event),
              .ended_by = std::string(message.GetDescriptor()->name()),
-             .success = wait_.success,
-             .has_events = true};
+             .success = wait_.success};
   }
 
   [[nodiscard]] bool is_pending() const {

@@ -20,7 +20,6 @@ struct Wait {
   std::string ended_by;  ///< short name of the event
   /// The newest event of each type that is a success of the step. They have only their type, payload and id.
   std::vector<history::Fact> success{};
-  bool has_events = false;  ///< the aggregate exists
   TimePoint opened_at{};
 
   [[nodiscard]] bool may_still_open() const { return state == State::unknown || state == State::paused; }

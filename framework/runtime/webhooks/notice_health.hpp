@@ -12,17 +12,13 @@ namespace quadrille::runtime {
 /// The health check `webhooks` of one instance. Thread-safe.
 class NoticeHealth {
  public:
-  /// Beyond this many stored notices, those that cannot run at once are refused.
+  /// Beyond this many stored notices, those that cannot run at once are refused. Parked ones do not count.
   static constexpr std::uint64_t max_stored = 100'000;
 
   void note_verification(const std::string& path, bool is_valid, TimePoint now) {
     const std::scoped_lock lock(mutex_);
     auto& series = unverified_[path];
     series = is_valid ? Series{} : series.continued(now);
-  }
-  void note_unclaimed(TimePoint now) {
-    const std::scoped_lock lock(mutex_);
-    unclaimed_ = unclaimed_.continued(now);
   }
   void note_stored(std::uint64_t total) { stored_ = total; }
   void note_added(std::uint64_t count) { stored_ += count; }
@@ -38,12 +34,9 @@ class NoticeHealth {
       if (series.length(now) >= more_than_chance)
         add("the last " + std::to_string(series.count) + " requests to " + path +
             " had an invalid signature, so check the secret and this machine's clock");
-    if (unclaimed_.length(now) > 0)
-      add("notices that no saga claimed were dropped (" + std::to_string(unclaimed_.count) +
-          "), so check the provider for payments without an order");
     if (stored_ >= max_stored * 4 / 5)
       add(std::to_string(stored_) + " of at most " + std::to_string(max_stored) +
-          " notices are stored, so resolve the parked ones, narrow `when` or shorten `keep`");
+          " notices are stored, so narrow `when` or shorten `keep`");
     return causes;
   }
 
@@ -58,8 +51,7 @@ class NoticeHealth {
 
   mutable std::mutex mutex_;
   std::map<std::string, Series> unverified_;  ///< by path, since its last valid request
-  Series unclaimed_;
-  std::atomic<std::uint64_t> stored_ = 0;  ///< as last counted, and what this instance has added
+  std::atomic<std::uint64_t> stored_ = 0;     ///< as last counted, and what this instance has added
 };
 
 }  // namespace quadrille::runtime

@@ -107,15 +107,16 @@ void NoticeTry::refuse(JobRows& rows, const Job& job, const Wait& wait, std::str
     if (objection.empty()) return end(rows, job, Result::duplicate);
   }
   if (NoticeTerms(message).may_be_dropped) return end(rows, job, Result::dropped);
-  // No saga has ever had its key, so it may be meant for another system. Any other notice may report money.
-  if (is_early && !wait.has_events) return end(rows, job, Result::unclaimed);
   if (objection.empty()) objection = "its wait is over";
-  const auto cause = is_early ? "its wait has not opened in time" : objection;
+  // The event that opens the wait wakes an early notice, even one that is parked.
+  const auto cause =
+      is_early ? "its wait has not opened in time; it runs if that still happens. Otherwise" : objection + ";";
   fail(rows, job,
-       {Failure::Kind::permanent,
-        "no step takes this notice, because " + cause +
-            "; check the payment or other matter at the provider, and discard the notice",
-        ReasonClass::business});
+       {.kind = Failure::Kind::permanent,
+        .reason = "no step takes this notice, because " + cause +
+                  " check the payment or other matter at the provider, and discard the notice",
+        .reason_class = ReasonClass::business,
+        .waits_for = is_early ? WaitsFor::saga : WaitsFor::retry});
 }
 
 void NoticeTry::check_again_later(JobRows& rows) {
@@ -133,10 +134,6 @@ void NoticeTry::report() const {
   if (result == Result::none || result == Result::pending) return;
   const auto* label = result == Result::handled ? "handled" : result == Result::duplicate ? "duplicate" : "dropped";
   context.instruments.metrics.add(telemetry::Counter::notices, {label});
-  if (result != Result::unclaimed) return;
-  health.note_unclaimed(context.clock.now());
-  context.log.warn("notice dropped: no saga has claimed it in time",
-                   {.step = message.step, .event = message.message_id});
 }
 
 NoticeJob::NoticeJob(JobSource& its_source, const NoticeTry& notice, const std::string& key)
@@ -232,10 +229,21 @@ UnclaimedNoticeJob::UnclaimedNoticeJob(JobSource& its_source, NoticeTry notice, 
   if (failure) result.set_failure(std::move(*failure));
 }
 
+IdempotencyKeys::Name UnclaimedNoticeJob::delivery() const {
+  return {notice_.message.step, NoticeTerms(notice_.message).request.idempotency_key};
+}
+
+void UnclaimedNoticeJob::request(RowRequest& rows) {
+  rows.pending.insert(notice_.name());
+  rows.requests.push_back(delivery());
+}
+
 void UnclaimedNoticeJob::record(JobRows& rows) {
   const auto& row = rows.find_pending(notice_.name());
   // The event that opens its wait names its aggregate.
   if (!row || row->aggregate != notice_.message.aggregate || !notice_.is_current(rows)) return;
+  // An operator has discarded an earlier delivery, or its saga has been archived since.
+  if (rows.responses.contains(delivery())) return notice_.end(rows, *this, NoticeTry::Result::duplicate);
   if (const auto* failure = result.failure()) return notice_.fail(rows, *this, *failure);
   notice_.refuse(rows, *this, {}, {});
 }

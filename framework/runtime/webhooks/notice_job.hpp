@@ -16,7 +16,7 @@ struct NoticeTry {
   bool is_last = false;    ///< it waits no longer if it is early
 
   /// What the transaction has made of the notice.
-  enum class Result : std::uint8_t { none, pending, handled, duplicate, dropped, unclaimed } result = Result::none;
+  enum class Result : std::uint8_t { none, pending, handled, duplicate, dropped } result = Result::none;
 
   [[nodiscard]] PendingName name() const;
   /// False if another try, another delivery or an operator has been first.
@@ -68,13 +68,15 @@ class UnclaimedNoticeJob final : public Job {
  public:
   UnclaimedNoticeJob(JobSource& its_source, NoticeTry notice, std::optional<Failure> failure = std::nullopt);
 
-  void request(RowRequest& rows) override { rows.pending.insert(notice_.name()); }
+  void request(RowRequest& rows) override;
   [[nodiscard]] bool admit(JobRows& /*rows*/) override { return false; }
   void decide(UnitOfWork& /*unit*/) const override {}
   void record(JobRows& rows) override;
   void finished() override { notice_.report(); }
 
  private:
+  [[nodiscard]] IdempotencyKeys::Name delivery() const;
+
   NoticeTry notice_;
 };
 

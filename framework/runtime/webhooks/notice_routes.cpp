@@ -49,7 +49,7 @@ Notice read_notice(const Part& part, const Edge::NoticeRoute& route, const Webho
                    google::protobuf::Message& command) {
   constexpr std::size_t max_bytes = 64U << 10U;
   const auto& options = route.options;
-  const auto id = options.id.empty() ? new_uuid() : body.text_at(in_element(options.id, index));
+  const auto id = options.id == no_id ? new_uuid() : body.text_at(in_element(options.id, index));
   if (id.empty()) throw JsonError("the request has no delivery id at " + in_element(options.id, index));
   body.read(in_element(options.data, index), command);
   if (command.ByteSizeLong() > max_bytes)
@@ -63,10 +63,10 @@ Notice read_notice(const Part& part, const Edge::NoticeRoute& route, const Webho
   return {.step = &step,
           .command = command.SerializeAsString(),
           .value = key,
-          .idempotency_key = webhook_key(route.path, id),
+          .idempotency_key = options.id == no_id ? "\nnotice " + id : webhook_key(route.path, id),
           .keep = options.keep,
           .may_be_dropped = options.may_be_dropped,
-          .has_id = !options.id.empty()};
+          .has_id = options.id != no_id};
 }
 
 }  // namespace
@@ -85,7 +85,10 @@ void check_notice_routes(const Part& part, const Edge& edge) {
             "set `verify` to a check of the signature, such as those in quadrille/signature.hpp");
     require(options.keep.count() > 0 && options.keep <= std::chrono::days(365),
             "set `keep` to between 1 s and 365 days");
-    require(options.id.empty() || has_star(options.id) == has_star(options.data),
+    require(!options.id.empty(),
+            "begin its options with the place of the provider's delivery id, such as .id = \"id\", or with "
+            ".id = quadrille::no_id if the provider sends none");
+    require(options.id == no_id || has_star(options.id) == has_star(options.data),
             "write `*` in both `id` and `data`, because each element of an array needs its own id");
     require(has_star(options.data) ||
                 std::ranges::none_of(options.when, [&](const auto& one) { return has_star(one.first); }),

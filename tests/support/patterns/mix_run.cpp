@@ -225,8 +225,9 @@ class MixTrial {
       });
   }
 
-  /// As the guides say, the operator refunds a parked payment at the provider, and discards its notice. Only a deposit
-  /// and an inquiry that is no read may need that. Any other notice stays, and the audit reports it.
+  /// As the guides say, the operator refunds a parked payment at the provider, and discards its notice. Only a deposit,
+  /// an inquiry that is no read, and a payment whose id no saga has learned may need that. Any other notice stays, and
+  /// the audit reports it.
   void resolve_parked_notices() {
     for (const auto& actor : world_.actors()) {
       runtime::Acts acts(actor->store, world_.clock(), {actor->role.part.name(), ""}, {"operator", "checked"});
@@ -241,7 +242,7 @@ class MixTrial {
           const bool is_known = evidence_.count("Charged", key) + evidence_.count("ChargedLate", key) > 0;
           if (auto& payment = bank_.payments.at(key); payment.status == "succeeded" && !is_known)
             payment.refunded_at = now();
-        } else {
+        } else if (parked.waits_for != WaitsFor::saga || evidence_.count("Pending", key) > 0) {
           continue;
         }
         if (acts.discard(parked.message_id)) log("the operator discards a notice of " + key + ": " + parked.reason);

@@ -29,13 +29,16 @@ class Notices : public Shop {
     edge.notice<CancelSale>("/bank", "Cancel",
         {.id = "id", .data = "data.object", .verify = verify, .when = {{"type", "payment.failed"}}, .may_be_dropped = true});
     // clang-format on
-    edge.notice<TransferNotice>("/transfers", "Book", {.verify = verify});
+    edge.notice<TransferNotice>("/transfers", "Book", {.id = quadrille::no_id, .verify = verify});
     edge.notice<TransferNotice>("/batch", "Book",
                                 {.id = "items.*.id",
                                  .data = "items.*.transfer",
                                  .verify = verify,
                                  .when = {{"items.*.kind", "credit"}, {"items.*.kind", "instant"}, {"live", "true"}}});
-    edge.notice<TransferNotice>("/brief", "Book", {.data = "*", .verify = verify, .keep = std::chrono::seconds(1)});
+    edge.notice<PaymentNotice>("/late", "Confirm",
+                               {.id = "id", .data = "data.object", .verify = verify, .keep = std::chrono::seconds(1)});
+    edge.notice<TransferNotice>(
+        "/brief", "Book", {.id = quadrille::no_id, .data = "*", .verify = verify, .keep = std::chrono::seconds(1)});
   }
   ~Notices() override { stop(); }
 
@@ -176,11 +179,36 @@ TEST_F(Notices, RequestWithTooManyElementsIsRefusedAsAWhole) {
   EXPECT_TRUE(stored().empty());
 }
 
-TEST_F(Notices, UnclaimedOnesAreCountedAndDropped) {
+TEST_F(Notices, UnclaimedOnesAreParkedAndRunIfTheirSagaAppears) {
   start();
-  EXPECT_EQ(deliver("/brief", R"([{"sale_id": "x"}, {"sale_id": "y"}])").status, 200);
-  EXPECT_TRUE(counts("dropped", 2));
+  EXPECT_EQ(deliver("/late", event("e1", "payment.succeeded", "x")).status, 200);
+  ASSERT_TRUE(stores(1, "state = 4"));
+  EXPECT_THAT(stored().at(0).reason, HasSubstr("it runs if that still happens"));
+  ASSERT_EQ(post("/sales", R"({"sale_id": "x", "account": "ada"})").status, 201);
+  EXPECT_TRUE(reaches("x", "Bought Requested Paid"));
   EXPECT_TRUE(stores(0));
+}
+
+TEST_F(Notices, ADiscardedOneKeepsItsContentAndItsIdOutlastsAWeek) {
+  const auto body = event("e1", "payment.succeeded", "unclaimed");
+  start();
+  EXPECT_EQ(deliver("/late", body).status, 200);
+  ASSERT_TRUE(stores(1, "state = 4"));
+  ASSERT_TRUE(acts().discard(stored().at(0).message_id));
+  EXPECT_EQ(as_owner("SELECT count(*) FROM quadrille.audit WHERE position('unclaimed' IN original) > 0"), "1");
+  as_owner("DELETE FROM quadrille.idempotency_keys WHERE expires_at < now() + interval '1 week'");
+  EXPECT_EQ(deliver("/late", body).status, 200);
+  EXPECT_TRUE(counts("duplicate", 1));
+  EXPECT_TRUE(stores(0));
+}
+
+TEST_F(Notices, TheIdOfAHandledOneOutlastsAWeek) {
+  start();
+  open_sale("1");
+  EXPECT_EQ(pay("1"), 200);
+  ASSERT_TRUE(reaches("1", "Bought Requested Paid"));
+  EXPECT_EQ(as_owner("SELECT count(*) FROM quadrille.idempotency_keys WHERE expires_at > now() + interval '1 year'"),
+            "1");
 }
 
 TEST_F(Notices, OneOfAKnownSaleIsParkedIfItsWaitDoesNotOpen) {
@@ -210,7 +238,8 @@ TEST_F(Notices, FailingStepIsRetriedThenParkedWithoutPersonalData) {
 TEST_F(Notices, FullStorageRefusesNoticesUntilThereIsRoom) {
   as_owner(
       "INSERT INTO quadrille.waiting (consumer, message_id, category, key, version, state, reason, attempts, due_at, "
-      "subject, headers, payload, kind) SELECT 'sales/notices', n, '', '', 0, 4, '', 1, now(), '', '', '', 'notice' "
+      "subject, headers, payload, kind) SELECT 'sales/notices', n, '', '', 0, 1, '', 1, now() + interval '1 day', '', "
+      "'', '', 'notice' "
       "FROM generate_series(1, " +
       std::to_string(quadrille::runtime::NoticeHealth::max_stored) + ") AS n");
   start();
@@ -286,9 +315,10 @@ TEST_F(Notices, FaultyDeclarationStopsTheStart) {
   expect_stop("/bad", "Confirm", {.verify = verify}, "name a step whose command is licence.TransferNotice");
   expect_stop("/bad", "Boock", {.verify = verify}, "Boock");
   expect_stop("/bad", "Book", {.id = "id", .data = "items.*", .verify = verify}, "needs its own id");
-  expect_stop("/bad", "Book", {.verify = verify, .when = {{"*.type", "a"}}}, "write one in `data` too");
+  expect_stop("/bad", "Book", {.id = "id", .verify = verify, .when = {{"*.type", "a"}}}, "write one in `data` too");
   expect_stop("/bad", "Book", {.verify = verify, .keep = {}}, "set `keep`");
-  expect_stop("/sales", "Book", {.verify = verify}, "a command has the same path");
+  expect_stop("/bad", "Book", {.verify = verify}, ".id = quadrille::no_id if the provider sends none");
+  expect_stop("/sales", "Book", {.id = "id", .verify = verify}, "a command has the same path");
 }
 
 TEST_F(Notices, TheirStepsGetNoOpenRouteAndOpenApiDescribesThem) {

@@ -170,8 +170,7 @@ TEST_F(ControlPlane, FindsWhatIsStuckAndMendsItWithoutAnyDatabase) {
   EXPECT_TRUE(acts_taken().empty());
 
   in_payments_database("DROP TRIGGER away ON quadrille.holds");
-  payload.erase("amount_cents");
-  std::ofstream(file) << "{amount_cents: '1', " << payload.dump().substr(1);  // lenient JSON is accepted
+  std::ofstream(file) << "{amount_cents: '1'}";  // lenient JSON is accepted, and the other fields stay
   const auto dry =
       tool("operator", {"parked", "retry", "--participant", "payment", "--all", "--class", "technical", "--dry-run"});
   EXPECT_EQ(dry.exit_code, 0) << dry.output;

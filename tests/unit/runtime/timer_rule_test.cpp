@@ -117,9 +117,6 @@ TEST(WebhookHealth, ReportsEachCauseUntilItIsOver) {
   EXPECT_THAT(health.failure(now), ::testing::HasSubstr("the last 5 requests to /bank had an invalid signature"));
   health.note_verification("/bank", true, now);
   EXPECT_EQ(health.failure(now), "");
-  health.note_unclaimed(now);
-  EXPECT_THAT(health.failure(now), ::testing::HasSubstr("dropped (1)"));
-  EXPECT_EQ(health.failure(now + std::chrono::hours(1)), "");
   health.note_stored(80'000);
   EXPECT_THAT(health.failure(now), ::testing::HasSubstr("80000 of at most 100000"));
 }

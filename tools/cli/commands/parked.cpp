@@ -249,7 +249,7 @@ void add_parked(CLI::App& app, int& exit_code) {
   auto* one = retrying->add_option("--message", options->message, "Id of the message to retry");
   retrying
       ->add_option("--payload", options->payload,
-                   "JSON file with a replacement payload; the audit trail keeps the original")
+                   "JSON file with the fields to change, where null clears one; the audit trail keeps the original")
       ->check(CLI::ExistingFile)
       ->needs(one);
   retrying->add_flag("--all", options->all, "Retry all messages that match --class and --reason")->excludes(one);

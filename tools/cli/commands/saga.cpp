@@ -204,7 +204,7 @@ void add_saga(CLI::App& app, int& exit_code) {
   add_act(*command, options, exit_code, "retry",
           "Retry a saga's stuck steps now. The participant runs them, then handles blocked messages in order.");
   add_act(*command, options, exit_code, "discard",
-          "Discard a saga's parked messages. Their steps never run, and blocked messages proceed.");
+          "Discard a saga's only parked message. Its step never runs, and blocked messages proceed.");
   add_act(*command, options, exit_code, "cancel",
           "Request cancellation of a saga. Fires the timer that asks the pivot's owner to cancel. Refused once the "
           "pivot has decided. If the saga has the option `cancel`, --why goes into its end event, which clients may see.");

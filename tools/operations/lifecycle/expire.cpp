@@ -10,6 +10,8 @@
 #include "operations/recover/catch_up.hpp"
 #include "operations/recover/removal_lock.hpp"
 #include "postgres/array_text.hpp"
+#include "runtime/commands/command_request.hpp"
+#include "runtime/engine/job_rows.hpp"
 #include "support/terminal/progress.hpp"
 
 #include <algorithm>
@@ -82,6 +84,7 @@ class Expiry {
     for (const auto& [name, database] : deployment_.databases) {
       auto& counts = counts_[name];
       if (apply_) query(*database.store, "DELETE FROM quadrille.archived_sagas WHERE kept_until < CURRENT_DATE");
+      if (apply_) forget_deliveries(database);
       counts.calls = prune_saga_rows(database, "calls", "saga_id",
                                      "started_at < $2::timestamptz AND NOT EXISTS (SELECT FROM quadrille.events e "
                                      "WHERE e.saga_id COLLATE \"C\" = t.saga_id OFFSET 0)");
@@ -99,6 +102,19 @@ class Expiry {
 
  private:
   [[nodiscard]] std::string day() const { return to_rfc3339(cutoff_).substr(0, 10); }
+
+  void forget_deliveries(const Database& database) const {
+    constexpr std::size_t piece = 10'000;
+    const Texts parameters{runtime::webhook_hash, to_rfc3339(cutoff_ + runtime::delivery_retention),
+                           std::to_string(piece)};
+    while (query(*database.store,
+                 "DELETE FROM quadrille.idempotency_keys WHERE ctid = ANY (ARRAY(SELECT ctid FROM "
+                 "quadrille.idempotency_keys WHERE request_hash = $1 AND expires_at < $2::timestamptz AND "
+                 "expires_at > now() + interval '1 year' LIMIT $3::bigint)) RETURNING 1",
+                 parameters)
+               .size() == piece)
+      deployment_.pace(piece);
+  }
 
   /// No archived event may be in a stream, where erasure would miss it. Erasure and recovery publish events again that
   /// are up to max_age old, and the stream keeps these copies for as long again.

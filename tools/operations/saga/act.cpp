@@ -5,11 +5,30 @@
 #include <stdexcept>
 
 namespace quadrille::saga {
+namespace {
+
+/// Each parked message may be another payment, and the operator may have looked at only one.
+void require_one_message(const TrackerClient::Json& told, const std::string& saga_id) {
+  std::vector<std::string> commands;
+  for (const auto& part : told["parts"])
+    for (const auto& can : part["can"])
+      if (can["act"] == "discard" && can["allowed"].get<bool>())
+        commands.push_back("quadrille parked discard --participant " + can["participant"].get<std::string>() +
+                           " --message " + can["message_id"].get<std::string>());
+  if (commands.size() < 2) return;
+  auto error = "saga " + saga_id + " has " + std::to_string(commands.size()) +
+               " parked messages; read each with `quadrille parked show`, and discard it with your --why:";
+  for (const auto& command : commands) error += "\n  " + command;
+  throw std::runtime_error(error);
+}
+
+}  // namespace
 
 std::vector<std::string> act(const TrackerClient& tracker, const std::string& saga_id, const Act& wanted) {
   std::vector<std::string> done;
   std::string refused;
   const auto told = tracker.get("/api/sagas/" + percent_encode(saga_id));
+  if (wanted.name == "discard") require_one_message(told, saga_id);
   for (const auto& part : told["parts"]) {
     for (const auto& can : part["can"]) {
       if (can["act"] != wanted.name) continue;
