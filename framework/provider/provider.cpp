@@ -37,7 +37,16 @@ struct Provider::Impl {
   };
 
   Impl(const Provider& its_owner, std::string its_name, ProviderOptions its_options)
-      : owner(its_owner), name(std::move(its_name)), options(std::move(its_options)), endpoint(&owner, name, options) {}
+      : owner(its_owner), name(std::move(its_name)), options(std::move(its_options)), endpoint(&owner, name, options) {
+    if (options.keeps_keys || !sends_key() || options.at_most_once) return;
+    throw Error(
+        Disposition::stop,
+        "provider " + name +
+            " does not say how long it keeps idempotency keys; look that up in its documentation, and begin its "
+            "options with it, as in {\"" +
+            name + "\", {.keeps_keys = std::chrono::hours(24)}}, or with quadrille::never or quadrille::for_ever",
+        ReasonClass::configuration);
+  }
 
   [[nodiscard]] static std::string answer_of(const provider::Outcome& outcome, Trouble& trouble) {
     constexpr std::size_t max_shown_bytes = 4096;
@@ -66,7 +75,7 @@ struct Provider::Impl {
     if (!stand_in && !endpoint.is_connected()) stand_in = detail::ProviderStandIn::of_this_thread();
     if (stand_in) {
       auto request = expected.request;
-      request.has_key = sends_key();
+      request.has_key = sends_key() && options.keeps_keys != never;
       request.receive = [&](const detail::ProviderReply& reply) {
         provider::Exchange exchange{.may_have_arrived = true, .status = reply.status, .body = reply.body};
         for (const auto& [header, value] : reply.headers) exchange.headers[lower_case(header)] = value;
@@ -101,26 +110,17 @@ struct Provider::Impl {
 
   [[nodiscard]] bool sends_key() const { return !options.key_header.empty() || !options.key_member.empty(); }
 
-  void require_safe_resend(const runtime::StepRunner& runner, const Request& request) const {
-    if (sends_key() || options.at_most_once || request.method == "PUT" || request.method == "DELETE" ||
-        runner.context().step.resend_within)
-      return;
-    throw Error(Disposition::park,
-                request.name +
-                    " was not sent, because a resend without an idempotency key could be applied twice; give step " +
-                    runner.context().step.name +
-                    " the option resend_within: { seconds: 0 }, or set ProviderOptions::at_most_once for mails",
-                ReasonClass::configuration);
+  [[nodiscard]] KeyRetention retention_for(const Request& request) const {
+    const auto declared = sends_key() || options.keeps_keys == for_ever ? options.keeps_keys.value_or(never) : never;
+    const bool is_idempotent = request.method == "PUT" || request.method == "DELETE";  // RFC 9110, 9.2.2
+    return declared == never && is_idempotent ? for_ever : declared;
   }
 
-  [[nodiscard]] detail::CallTerms terms() const {
-    const auto effect_of = [this](std::string_view recorded) {
-      if (options.at_most_once || decline_in(recorded)) return detail::CallEffect::nothing_to_reverse;
-      return options.judge ? detail::CallEffect::applied : detail::CallEffect::unclear;
-    };
-    return {.answer_if_lost = options.at_most_once ? std::optional(detail::lost_word) : std::nullopt,
+  [[nodiscard]] detail::CallTerms terms(const Request& request) const {
+    return {.keeps_keys = retention_for(request),
+            .answer_if_lost = options.at_most_once ? std::optional(detail::lost_word) : std::nullopt,
             .keeps_any_size = true,
-            .effect_of = effect_of};
+            .is_decline = [](std::string_view recorded) { return decline_in(recorded).has_value(); }};
   }
 
   [[nodiscard]] ProviderAnswer ask(Step& step, provider::Encoding encoding, const ProviderPath& path,
@@ -128,13 +128,12 @@ struct Provider::Impl {
     const auto request = provider::make_request(name, encoding, path, members, details, options.repeats_names);
     const bool is_read = request.is_read;
     auto& runner = runner_of(step);
-    if (!is_read) require_safe_resend(runner, request);
     if (!is_read) runner.before_call();
     if (!is_read && options.at_most_once) runner.calls().admit_before_start(name, request.text);
     Trouble trouble;
     detail::OutsideCall call{.request = request.text,
                              .is_read = is_read,
-                             .terms = terms(),
+                             .terms = terms(request),
                              .answer_type = detail::answer_type<std::string>()};
     provider::Expectation expected{.provider = name,
                                    .options = options,

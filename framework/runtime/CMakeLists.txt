@@ -117,6 +117,7 @@ quadrille_library(runtime
     steps/personal_text.cpp
     steps/retry_policy.cpp
     steps/rounds.cpp
+    steps/run_changes.cpp
     steps/saga_facts.cpp
     steps/side_rows.cpp
     steps/step_admission.cpp

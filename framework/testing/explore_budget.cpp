@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <iostream>
+#include <stdexcept>
+#include <string>
 
 namespace quadrille::testing {
 
@@ -20,10 +22,13 @@ void ExploreBudget::add_work(std::uint64_t units) {
 }
 
 void ExploreBudget::report_rest(std::size_t depth) const {
-  std::cerr << "explore_saga: the budget ended the search after " << runs_ << " runs without a violation. Depth "
-            << faults_ - 1 << " of " << depth << " is complete, and at least " << waiting_
-            << " stories are left. Set .max_runs above " << runs_ << " to go further, or .depth = " << faults_ - 1
-            << " for a complete search.\n";
+  const auto complete = faults_ == 0 ? "No depth" : "Depth " + std::to_string(faults_ - 1);
+  const auto rest = "explore_saga: the budget ended the search after " + std::to_string(runs_) +
+                    " runs without a violation. " + complete + " of " + std::to_string(depth) +
+                    " is complete, and at least " + std::to_string(waiting_) + " stories are left.";
+  if (max_runs_ == 0)
+    throw std::runtime_error(rest + " Lower .depth for a complete search, or set .max_runs to accept a partial one.");
+  std::cerr << rest << "\n";
 }
 
 }  // namespace quadrille::testing

@@ -223,7 +223,9 @@ std::vector<std::string> FakeProvider::violations(const std::function<SagaState(
     std::ostringstream problem;
     const bool is_applied = entry.status == Status::applied;
     if (is_applied && !key_by_request.try_emplace(entry.request, entry.key).second)
-      problem << "was applied twice, first under the key " << key_by_request.at(entry.request);
+      problem << "was applied twice, first under the key " << key_by_request.at(entry.request)
+              << (key_by_request.at(entry.request) == entry.key ? "; does `keeps_keys` exceed the fake's key_lifetime?"
+                                                                : "");
     else if (entry.reversals > 1)
       problem << "was reversed " << entry.reversals << " times";
     else if (state != SagaState::completed && state != SagaState::cancelled)

@@ -1,7 +1,6 @@
 #include "testing/saga_explorer.hpp"
 
 #include "testing/explored_run.hpp"
-#include "testing/filled_fields.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -70,7 +69,6 @@ Explored explore_within(ExploreBudget budget, const std::function<void(Choreogra
                         const ExploreOptions& options) {
   std::set<decltype(ExploredRun::steps)> known;
   std::deque<ExploredRun::Plan> plans(1);
-  FilledFields filled_fields;
   for (; !plans.empty(); plans.pop_front(), budget.end_run()) {
     const auto& plan = plans.front();
     budget.begin_run(plan.size(), plans.size());
@@ -93,14 +91,16 @@ Explored explore_within(ExploreBudget budget, const std::function<void(Choreogra
       for (const auto& line : run.story) text += "\n  " + line;
       throw std::runtime_error(text + "\n");
     }
-    if (options.requires_filled_fields) filled_fields.add_events_of(run.world());
+    if (plan.empty() && run.world().recorded().empty())
+      throw std::runtime_error(
+          "the story records no event, so nothing was checked; add its participants with system.add<Service>(), and "
+          "send a command with system.when()");
     // A fault that has changed no participant's steps adds nothing to further faults.
     if (plan.size() == options.depth || !known.insert(run.steps).second) continue;
     for (const auto& fault : run.possible)
       if (std::ranges::count(plan, fault) == 0) plans.emplace_back(plan).push_back(fault);
   }
   if (!plans.empty()) budget.report_rest(options.depth);
-  filled_fields.require_all_but(options.may_stay_empty);
   return {budget.runs(), plans.empty()};
 }
 

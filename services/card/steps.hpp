@@ -41,7 +41,7 @@ struct Order : steps::Order {
 };
 
 struct Payment : steps::Payment {
-  quadrille::Provider bank{"bank"};
+  quadrille::Provider bank{"bank", {.keeps_keys = std::chrono::hours(24)}};
   quadrille::Secret key{"bank-webhook-key", "Without it, webhooks are refused", quadrille::Secret::Need::optional};
 
   void routes(quadrille::Edge& edge) const override {
@@ -57,7 +57,7 @@ struct Payment : steps::Payment {
 
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
     const auto charge = bank.post(step, "/charges", {{"amount", order.cents()}, {"order", order.order_id()}});
-    auto payment = quadrille::from<PaymentPending>(order);
+    auto payment = quadrille::from<PaymentPending, "charge_id">(order);
     payment.set_charge_id(charge.text(charge.is_declined() ? "error.charge" : "id"));
     if (charge.is_declined()) return step.refuse<PaymentDeclined>(charge.text("error.message"), payment);
     if (charge.text("status") != "succeeded") return payment;
@@ -65,9 +65,11 @@ struct Payment : steps::Payment {
   }
 
   FinishChargeResult finish_charge(const PaymentNotice& notice, Step& step, const State& state) override {
-    auto payment = quadrille::from<PaymentPending>(state.last<PaymentPending>(), notice);
-    // A payment that was declined at once has never been pending, and may still be paid.
-    if (!state.has<PaymentPending>()) payment.set_cents(state.last<PaymentDeclined>().cents());
+    // A payment that was declined at once has never been pending, and may still be paid. It is then
+    // refunded, which needs no lines.
+    const auto payment = state.has<PaymentPending>()
+                             ? quadrille::from<PaymentPending>(state.last<PaymentPending>(), notice)
+                             : quadrille::from<PaymentPending, "lines">(state.last<PaymentDeclined>(), notice);
     if (notice.status() == "succeeded") return book(payment, step);
     if (notice.status() == "failed") return step.refuse<PaymentDeclined>("the payment failed", payment);
     if (notice.status() == "refund_failed")
@@ -95,7 +97,7 @@ struct Shipping : steps::Shipping {
       const auto taken = step.query("UPDATE stock SET count = count - $2 WHERE item = $1 AND count >= $2 RETURNING 1",
                                     line.item(), line.count());
       if (taken.empty()) {
-        step.undo_sql();  // puts the earlier lines back
+        step.undo_changes();  // puts the earlier lines back
         return step.refuse<ShipmentRefused>("out of stock: " + line.item(), order);
       }
     }

@@ -32,12 +32,12 @@ struct Payment {
 };
 
 struct Payments : steps::PaymentsWith<Payment> {
-  quadrille::Provider bank{"bank"};
+  quadrille::Provider bank{"bank", {.keeps_keys = std::chrono::hours(24)}};
 
   ChargeResult charge(const Sold& order, Step& step) override {
     const auto charge = bank.post(step, "/charges", {{"amount", order.cents()}, {"order", order.order_id()}});
     if (charge.is_declined()) return Declined{};
-    auto charged = from<Charged>(order);
+    auto charged = from<Charged, "charge_id">(order);
     charged.set_charge_id(charge.text("id"));
     return charged;
   }

@@ -11,11 +11,11 @@ struct Order : steps::Order {};
 
 /// Give the step FinishCharge a webhook route with your provider's signature check.
 struct Payment : steps::Payment {
-  quadrille::Provider bank{"bank"};
+  quadrille::Provider bank{"bank", {.keeps_keys = std::chrono::hours(24)}};
 
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
     const auto charge = bank.post(step, "/charges", {{"amount", order.cents()}, {"order", order.order_id()}});
-    auto pending = from<PaymentPending>(order);
+    auto pending = from<PaymentPending, "charge_id">(order);
     pending.set_charge_id(charge.text(charge.is_declined() ? "error.charge" : "id"));
     if (charge.is_declined()) return step.refuse<PaymentDeclined>(charge.text("error.message"), pending);
     if (charge.text("status") != "succeeded") return pending;
@@ -23,9 +23,10 @@ struct Payment : steps::Payment {
   }
 
   FinishChargeResult finish_charge(const PaymentNotice& notice, Step& step, const State& state) override {
-    if (notice.status() == "succeeded") return from<PaymentCharged>(state.last<PaymentPending>(), notice);
     if (notice.status() == "failed") return step.refuse<PaymentDeclined>("the payment failed");
-    return step.already_recorded();  // the wait goes on
+    if (notice.status() != "succeeded") return step.already_recorded();  // the wait goes on
+    if (state.has<PaymentPending>()) return from<PaymentCharged>(state.last<PaymentPending>(), notice);
+    return from<PaymentCharged, "item">(notice);  // the charge had its result at once, so nothing is shipped for this
   }
 
   void withdraw_charge(const PaymentPending& pending, Step& step) override {

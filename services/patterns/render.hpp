@@ -6,7 +6,7 @@
 namespace render {
 
 struct Videos : steps::Videos {
-  quadrille::Provider farm{"farm"};
+  quadrille::Provider farm{"farm", {.keeps_keys = std::chrono::hours(24)}};
 
   PollResult poll(const Due&, Step& step) override {
     const auto job = farm.get(step, {"/jobs/{}", step.key()});

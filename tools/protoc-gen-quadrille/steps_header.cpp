@@ -7,6 +7,7 @@
 #include "contract/later_results.hpp"
 #include "contract/short_form.hpp"
 #include "cpp_text.hpp"
+#include "field_lists.hpp"
 #include "orchestrator_class.hpp"
 #include "step_types.hpp"
 
@@ -316,6 +317,7 @@ void write_steps_header(google::protobuf::io::Printer& out, const google::protob
     }
   write_instances(out, file, instances);
   out.Print("}  // namespace $scope$\n#pragma GCC diagnostic pop\n", "scope", scope);
+  write_field_lists(out, file, model);
 }
 
 }  // namespace quadrille

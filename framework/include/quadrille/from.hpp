@@ -1,6 +1,7 @@
 #pragma once
 
 #include "quadrille/copy_by_name.hpp"
+#include "quadrille/detail/field_sources.hpp"
 
 namespace quadrille {
 
@@ -12,8 +13,12 @@ inline void copy_fields(const google::protobuf::Message& source, google::protobu
 
 /// A new message with the fields of the same name from each source: `from<Charged>(order)`. The last source that
 /// declares a field decides its value. See copy_fields().
-template <class Target, class... Sources>
+///
+/// It does not compile if no source has a field of the target, other than its key, `reason` and `optional` fields. Name
+/// the fields that your code sets afterwards: `from<Charged, "charge_id">(order)`.
+template <class Target, FieldName... set_by_code, class... Sources>
 [[nodiscard]] Target from(const Sources&... sources) {
+  detail::require_sources<Target, detail::Copy<Sources...>, set_by_code...>();
   Target target;
   (copy_fields(sources, target), ...);
   return target;

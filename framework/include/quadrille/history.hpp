@@ -1,12 +1,28 @@
 #pragma once
 
+#include "quadrille/error.hpp"
 #include "quadrille/fields.hpp"
 
 #include <cstddef>
+#include <string>
 #include <tuple>
 #include <type_traits>
 
 namespace quadrille {
+
+/// @cond
+namespace detail {
+/// True while this thread runs a step only to learn what a repeated notice means. Such a run commits nothing.
+inline thread_local bool is_in_discarded_run = false;
+
+struct AbsentEvent : Error {
+  explicit AbsentEvent(const std::string& name)
+      : Error(Disposition::park,
+              "the state has no event " + name + "; ask state.has<" + name + ">() before state.last()",
+              ReasonClass::contract) {}
+};
+}  // namespace detail
+/// @endcond
 
 /// The default state of an aggregate: how often it has recorded each of its participant's events, and the last one of
 /// each type. Its size does not grow with the stream.
@@ -18,9 +34,11 @@ class EventHistory {
   [[nodiscard]] bool has() const {
     return ((count<Wanted>() > 0) || ...);
   }
-  /// The last event of this type, or one with default values if there is none.
+  /// The last event of this type. Throws Error(park) if there is none, because its amounts would read as 0.
   template <class Event>
   [[nodiscard]] const Event& last() const {
+    if (!has<Event>() && !detail::is_in_discarded_run)
+      throw detail::AbsentEvent(std::string(Event::descriptor()->name()));
     return entry<Event>().event;
   }
   template <class Event>

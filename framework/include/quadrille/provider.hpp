@@ -124,6 +124,8 @@ struct ProviderOAuth {
 
 /// How a provider's API differs from the usual one.
 struct ProviderOptions {
+  /// Required, unless the provider gets no key or has `at_most_once`.
+  std::optional<KeyRetention> keeps_keys{};
   std::string url{};                           ///< the default of `--NAME-url`; empty: that setting is required
   std::string key_header = "Idempotency-Key";  ///< empty: the provider has no idempotency keys
   std::string token_header = "Authorization";
@@ -156,7 +158,7 @@ struct ProviderCall {
 
 /// A client of an HTTP API, such as that of a payment provider. Link `quadrille::provider`. Thread-safe.
 ///
-///     quadrille::Provider bank{"bank"};  // a member of the step class
+///     quadrille::Provider bank{"bank", {.keeps_keys = 24h}};  // a member of the step class
 ///
 ///     const auto charge = bank.post(step, "/charges", {{"amount", order.cents()}, {"order", order.order_id()}});
 ///     if (charge.is_declined()) return step.refuse<PaymentDeclined>(charge.text("error.message"));
@@ -166,6 +168,7 @@ struct ProviderCall {
 /// pass, and the runtime retries or parks the step. In a test, a testing::FakeProvider answers instead.
 class Provider {
  public:
+  /// Throws Error(stop) if `options` lacks `keeps_keys`.
   explicit Provider(const std::string& name, ProviderOptions options = {});
   ~Provider();
   Provider(const Provider&) = delete;

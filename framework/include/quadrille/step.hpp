@@ -1,8 +1,10 @@
 #pragma once
 
 #include "quadrille/copy_by_name.hpp"
+#include "quadrille/detail/field_sources.hpp"
 #include "quadrille/detail/step_runtime.hpp"
 #include "quadrille/error.hpp"
+#include "quadrille/key_retention.hpp"
 #include "quadrille/sql.hpp"
 #include "quadrille/step_log.hpp"
 
@@ -61,14 +63,28 @@ class Step : protected detail::StepRuntime {
 
   /// @name Results
   /// @{
-  /// A failure event with its field `reason` set, and the fields of the same name from each source.
-  template <class Event, class... Sources>
+  /// A failure event with its field `reason` set, and the fields of the same name from each source. If there are
+  /// sources, they must provide its fields as for quadrille::from().
+  template <class Event, FieldName... set_by_code, class... Sources>
   [[nodiscard]] static Event refuse(const std::string& reason, const Sources&... sources) {
+    if constexpr (sizeof...(Sources) > 0) detail::require_sources<Event, detail::Copy<Sources...>, set_by_code...>();
     Event event;
     (detail::copy_with_member(sources, event), ...);
     event.set_reason(reason);
     return event;
   }
+  /// No compensation follows a refusal. A step that has changed rows or resources and then refuses therefore calls one
+  /// of these two first, or it is parked. A take(), a hold() and a give() beside a take() are undone without that.
+  ///
+  /// undo_changes() undoes the statements, the changes of resources and the holds of this run so far. Timers and calls
+  /// stay as they are.
+  void undo_changes() {
+    if (step_runner().has_used_sql()) undo_sql();
+    undo_resources();
+  }
+  /// The changes of this run commit although nothing will compensate them, as a fee by add() or a record of the
+  /// refusal does. A refusal still undoes a take() and a hold().
+  void keep_changes() { step_runner().keep_changes(); }
   /// Ends a command without an event, and undoes everything that it has done in the database. The client gets 422 with
   /// the reason. A step that an event or a timer starts has no client, so it returns refuse() instead.
   [[noreturn]] AlreadyRecorded refuse_command(const std::string& reason) const {
@@ -87,24 +103,25 @@ class Step : protected detail::StepRuntime {
   /// a Recordable answer. It throws an Error if the provider has not applied the call, and Unknown if it may have.
   /// `request` identifies the call within the step, as in "charge 1900 EUR". It contains all that the provider acts
   /// on, and no secrets. A retry of the step and a replay get the stored answer instead of running `function`.
+  /// A call whose result is unknown waits for an operator, unless `{.keeps_keys = 24h}` says how long it may be resent.
   template <class Function>
-  auto call(std::string_view request, const Function& function) -> decltype(function(std::string())) {
-    return call({}, request, function);
+  auto call(std::string_view request, const Function& function, CallOptions options = {})
+      -> decltype(function(std::string())) {
+    return call({}, request, function, options);
   }
   /// The same with the name of the provider. While all calls to that provider fail with Error(retry) or Unknown, their
   /// steps wait for it and use no attempts.
   template <class Function>
-  auto call(std::string_view provider, std::string_view request, const Function& function)
+  auto call(std::string_view provider, std::string_view request, const Function& function, CallOptions options = {})
       -> decltype(function(std::string())) {
     step_runner().before_call();
-    return answer_of({.request = request, .provider = provider}, function);
+    return answer_of({.request = request, .provider = provider, .terms = {.keeps_keys = options.keeps_keys}}, function);
   }
   /// A call that is never sent twice, such as a mail. Returns false instead of throwing if its result is unknown.
   template <class Function>
   bool call_once(std::string_view request, const Function& function) {
     step_runner().before_call();
-    const auto effect_of = [](std::string_view) { return detail::CallEffect::nothing_to_reverse; };
-    return answer_of({.request = request, .terms = {.answer_if_lost = "0", .effect_of = effect_of}},
+    return answer_of({.request = request, .terms = {.answer_if_lost = "0"}},
                      [&](const std::string& key) { return function(key), true; });
   }
   /// The calls that this run has made so far need no reversal, so a refusal does not list them for an operator.
@@ -135,8 +152,7 @@ class Step : protected detail::StepRuntime {
       rows.push_back(sql_detail::read_row<Columns...>(row, std::index_sequence_for<Columns...>()));
     return rows;
   }
-  /// Undoes the statements that this run of the step has sent so far. Call it before a refusal, which otherwise commits
-  /// them. Counted resources, holds, timers and calls stay as they are.
+  /// Like undo_changes(), but only for the statements.
   void undo_sql() { sql(detail::undo_sql_statement, {}); }
   using Row = std::vector<std::optional<std::string>>;
   /// The same with text parameters and columns.
@@ -156,7 +172,7 @@ class Step : protected detail::StepRuntime {
   void give(std::string_view resource, Amount amount) {
     exchange_amount(resource, checked_amount("give", resource, amount));
   }
-  /// Like give(), or like take() if `delta` is negative, but stays in effect when the step refuses.
+  /// Like give(), or like take() if `delta` is negative, but a refusal does not undo it by itself.
   [[nodiscard]] virtual bool add(std::string_view resource, std::int64_t delta) = 0;
   /// Reserves `amount` for this saga (a semantic lock), or returns false if less is free. The step must arm a timer,
   /// whose due time is the hold's expiry. A saga has one hold on a resource, so hold the sum of an order's lines. A
@@ -204,7 +220,7 @@ class Step : protected detail::StepRuntime {
   bool exchange_amount(std::string_view resource, std::int64_t delta) {
     if (delta == 0) return true;
     const bool done = add(resource, delta);
-    note_exchange({});
+    note_exchange();
     return done;
   }
 

@@ -17,11 +17,6 @@ class WatchedStep final : public runtime::EffectStep {
   WatchedStep(Step& inner, Watch& watch, Ledger& ledger, OwnTables& tables)
       : EffectStep(inner), inner_(inner), watch_(watch), ledger_(ledger), tables_(tables) {}
 
-  void note_exchange(std::function<void()> /*undone*/) override {
-    // The add() of a repeated notice is answered from its record, and does not get here.
-    if (undo_) runtime_of(inner_).note_exchange(std::exchange(undo_, {}));
-  }
-
   /// A rerun must not charge a card again.
   void run_call(detail::OutsideCall& call) const override {
     if (!watch_.makes_up_answers) watch_.stop("the answer to an outside call");
@@ -32,6 +27,7 @@ class WatchedStep final : public runtime::EffectStep {
 
   [[nodiscard]] bool hold(std::string_view resource, std::int64_t amount) override {
     auto& entry = at(resource);
+    const auto before = entry;
     const bool already = entry.held() > 0;
     if (!already)
       answer_from_outcome("whether " + std::to_string(amount) + " of " + std::string(resource) + " was free");
@@ -43,21 +39,23 @@ class WatchedStep final : public runtime::EffectStep {
     }
     if (granted && !already) entry.set_held(amount);
     if (!already) note_wanted(resource, amount, granted);
+    restore_on_undo(entry, before);
     return granted;
   }
   std::int64_t release(std::string_view resource) override {
     const auto amount = inner_.release(resource);
+    restore_on_undo(at(resource), at(resource));
     at(resource).set_held(at(resource).held() - amount);
     return amount;
   }
   std::int64_t settle(std::string_view resource) override {
     const auto amount = inner_.settle(resource);
+    restore_on_undo(at(resource), at(resource));
     at(resource).set_held(at(resource).held() - amount);
     at(resource).set_taken(at(resource).taken() + amount);
     return amount;
   }
   [[nodiscard]] bool add(std::string_view resource, std::int64_t delta) override {
-    undo_ = [] {};
     if (delta < 0) {
       answer_from_outcome("whether " + std::to_string(-delta) + " of " + std::string(resource) + " was free");
       note_wanted(resource, -delta, !watch_.said_no);
@@ -66,7 +64,7 @@ class WatchedStep final : public runtime::EffectStep {
     }
     const bool done = inner_.add(resource, delta);
     if (done) at(resource).set_added(at(resource).added() + delta);
-    undo_ = [&entry = at(resource), delta] { entry.set_added(entry.added() - delta); };
+    on_undo([&entry = at(resource), delta] { entry.set_added(entry.added() - delta); });
     return done;
   }
 
@@ -87,6 +85,12 @@ class WatchedStep final : public runtime::EffectStep {
     entry.set_name(std::string(resource));
     return entry;
   }
+  void restore_on_undo(casefile::v1::Resource& entry, const casefile::v1::Resource& before) {
+    on_undo([&entry, held = before.held(), taken = before.taken()] {
+      entry.set_held(held);
+      entry.set_taken(taken);
+    });
+  }
   void note_wanted(std::string_view resource, std::int64_t amount, bool granted) {
     auto& wanted = watch_.wanted.emplace_back();
     wanted.set_resource(std::string(resource));
@@ -101,7 +105,6 @@ class WatchedStep final : public runtime::EffectStep {
   Watch& watch_;
   Ledger& ledger_;
   OwnTables& tables_;
-  std::function<void()> undo_;  ///< of the last add() in the ledger
 };
 
 }  // namespace

@@ -64,8 +64,7 @@ std::optional<std::size_t> later_call(std::span<const KnownCall> journal, const 
                     [&](const auto& later) { return later.stands() && later.position > call.position; });
 }
 
-bool may_resend(const CallRecord& call, ResendWindow within, TimePoint now) {
-  const auto window = within.value_or(std::chrono::hours(5));
+bool may_resend(const CallRecord& call, ResendWindow window, TimePoint now) {
   return !call.stands() || call.first_sent_at == TimePoint{} || window.count() < 0 ||
          std::max(now, call.first_sent_at) < call.first_sent_at + window;
 }

@@ -10,7 +10,7 @@
 
 namespace quadrille::runtime {
 
-using ResendWindow = std::optional<std::chrono::milliseconds>;  ///< empty: the default; negative: no limit
+using ResendWindow = std::chrono::milliseconds;  ///< negative: no limit
 
 /// A call that the running step has made for its job, in this attempt or an earlier one.
 struct KnownCall {
@@ -53,6 +53,6 @@ struct CallDecision {
 [[nodiscard]] std::optional<std::size_t> later_call(std::span<const KnownCall> journal, const CallRecord& call,
                                                     bool is_reached);
 
-[[nodiscard]] bool may_resend(const CallRecord& call, ResendWindow within, TimePoint now);
+[[nodiscard]] bool may_resend(const CallRecord& call, ResendWindow window, TimePoint now);
 
 }  // namespace quadrille::runtime

@@ -35,6 +35,16 @@ bool has_ended_an_attempt(const CallRecord& call) {
 /// A cancelled saga must not keep what such a step has done.
 bool may_be_undone(const contract::Step& step) { return step.kind == v1::COMPENSATABLE || step.kind == v1::PIVOT; }
 
+ResendWindow resend_window(const contract::Step& step, const detail::CallTerms& terms) {
+  constexpr ResendWindow no_limit{-1};
+  if (terms.answer_if_lost) return no_limit;  // such a call gets its answer in place of a resend
+  if (step.resend_within) return *step.resend_within;
+  if (terms.keeps_keys > std::chrono::years(100)) return no_limit;
+  // The last resend has to arrive while the provider still has the key.
+  const ResendWindow retention = std::max(terms.keeps_keys, never);
+  return retention - std::min<ResendWindow>(retention / 2, std::chrono::hours(1));
+}
+
 /// Part of every idempotency key, so it must not change.
 std::string name_of_run(const contract::Step& step, const Scope& scope) {
   return step.name + (step.kind == v1::COMPENSATION ? ":undo" : ":do") + scope.key_suffix();
@@ -64,8 +74,7 @@ std::optional<std::string> StepCalls::call(std::string_view full_request, const 
                ReasonClass::technical));
   wait_for_catch_up();
   using Action = CallDecision::Action;
-  constexpr std::chrono::milliseconds no_limit{-1};  // such a call gets its answer in place of a resend
-  const auto decision = decide(stored_request(full_request), terms.answer_if_lost ? no_limit : run_.step.resend_within);
+  const auto decision = decide(stored_request(full_request), resend_window(run_.step, terms));
   const auto index = decision.call;
   was_uncaught_ = has_ended_an_attempt(records_[index]);
   // A step that is parked for any other reason has not come to this call: another one is in its way.
@@ -111,14 +120,10 @@ void StepCalls::keep_error(std::size_t index) try { throw; } catch (const std::e
 
 std::optional<std::string> StepCalls::note_answer(std::size_t index, std::optional<std::string> answer,
                                                   const detail::CallTerms& terms) {
-  using enum detail::CallEffect;
-  auto effect = unclear;
-  if (terms.effect_of && answer)
-    effect = terms.effect_of(*answer);
-  else if (records_[index].answer_type == "bool" && answer == "0")
-    effect = nothing_to_reverse;
-  // A mail is no reason for a refusal, and reverses nothing.
-  if (!terms.answer_if_lost || effect != nothing_to_reverse) unreversed_.note_answer(index, effect);
+  const bool is_false = records_[index].answer_type == "bool" && answer == "0";
+  const bool is_decline = terms.is_decline && answer ? terms.is_decline(*answer) : is_false;
+  // What is sent at most once, such as a mail, cannot be reversed.
+  if (!is_decline && !terms.answer_if_lost) unreversed_.push_back(index);
   if (terms.answer_if_lost && answer == terms.answer_if_lost) run_.journal.lost.insert(index);
   return answer;
 }
@@ -166,7 +171,7 @@ void StepCalls::park(std::size_t index, CallDecision::Reason reason) {
                                       ", which was compensated; discard its message"));
   if (reason == window_ended) {
     apply(call, CallEvent::not_answered);
-    stop(NeedsSettlement(call, "has an unknown result, and its resend window has ended"));
+    stop(NeedsSettlement(call, "has an unknown result, and its resend window has ended, which `keeps_keys` sets"));
   }
   if (reason == passed_over)
     stop(NeedsSettlement(call, "may have been applied, but the step now makes another call first"));
@@ -377,7 +382,7 @@ std::vector<std::string> StepCalls::step_emits(std::span<const contract::EventTy
   if (has_caught_error()) list_after_caught_error(events);
   std::vector<std::string> keys;
   if (!is_plain_refusal(events)) return keys;
-  for (const auto index : unreversed_.after_refusal()) {
+  for (const auto index : unreversed_) {
     run_.journal.undecided.insert(index);
     keys.push_back(records_[index].key());
   }

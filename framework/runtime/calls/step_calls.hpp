@@ -5,7 +5,6 @@
 #include "runtime/calls/call_decision.hpp"
 #include "runtime/calls/call_journal.hpp"
 #include "runtime/calls/provider_gate.hpp"
-#include "runtime/calls/unreversed_calls.hpp"
 #include "runtime/steps/cause.hpp"
 #include "runtime/steps/step_database.hpp"
 
@@ -46,7 +45,7 @@ class StepCalls {
   /// Before a call that is never sent again: throws now if the provider is away. Once its start has committed, a crash
   /// would lose a call that has only waited.
   void admit_before_start(const std::string& provider, std::string_view request);
-  [[nodiscard]] UnreversedCalls& unreversed() { return unreversed_; }
+  void note_no_reversal() { unreversed_.clear(); }
   [[nodiscard]] bool is_within_call() const { return current_.has_value(); }
   /// Within a call's function: an earlier sending of this call may have been applied.
   [[nodiscard]] bool is_resend() const { return is_resend_; }
@@ -132,7 +131,7 @@ class StepCalls {
   std::map<std::size_t, std::exception_ptr> errors_;
   std::set<std::size_t> replayed_;
   std::exception_ptr stop_;
-  UnreversedCalls unreversed_;
+  std::vector<std::size_t> unreversed_;  ///< the answered calls that a refusal would leave applied
   ProviderGate providers_{run_.part.outages(), run_.step.name, job(), run_.now};
 };
 

@@ -45,6 +45,9 @@ class StepSession final : public StepDatabase {
 
   void use(const std::function<void(Transaction&)>& operation) override;
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override;
+  [[nodiscard]] bool calls_function_that_writes(std::string_view statement) override {
+    return !environment_.store.inspect(statement, false).writes.empty();
+  }
   void end_sql() override;
   void begin_tentative() override;
   void discard_changes() override;

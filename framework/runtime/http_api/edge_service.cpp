@@ -6,6 +6,7 @@
 #include "http/body.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/commands/cancellation.hpp"
+#include "quadrille/history.hpp"
 #include "runtime/commands/command_request.hpp"
 #include "runtime/http_api/event_fields.hpp"
 #include "runtime/http_api/idempotency_policy.hpp"
@@ -64,6 +65,7 @@ void EdgeService::serve(http::HttpServer& server) {
   check_end_events(part_, edge_);
   check_notice_routes(part_, edge_);
   callers_.check_declarations();
+  callers_.require_closed_routes(part_);
   for (const auto& route : edge_.commands()) {
     static_cast<void>(part_.step(route.step));  // a wrong name stops the start, not the first request
     server.post(route.path, guarded([this, &route](const Request& request, MessagePtr& asked) {
@@ -172,7 +174,7 @@ Response EdgeService::saga_of_caller(const Request& request) {
   return saga(key, request.rest, request);
 }
 
-Response EdgeService::view(const Edge::ViewRoute& route, const Request& request) {
+Response EdgeService::view(const Edge::ViewRoute& route, const Request& request) try {
   const auto& key = request.rest;
   const auto caller = callers_.of(request);
   const auto may_access = callers_.access_of(caller);
@@ -183,6 +185,8 @@ Response EdgeService::view(const Edge::ViewRoute& route, const Request& request)
   if (aggregate == nullptr || (may_access && !may_access(*aggregate))) return no_such_aggregate(part_.declared().aggregate, key);
   const auto shown = route.show(key, *aggregate, caller);
   return {200, json_of(*shown) + "\n", "application/json", {{"ETag", entity_tag(unit.version(key))}}};
+} catch (const detail::AbsentEvent& error) {
+  throw std::logic_error("the view " + route.path + " failed, because " + error.what());  // no fault of the client
 }
 
 }  // namespace quadrille::runtime

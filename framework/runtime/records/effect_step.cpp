@@ -1,6 +1,8 @@
 #include "runtime/records/effect_step.hpp"
 
 #include "contract/arming.hpp"
+#include "runtime/steps/step_runner.hpp"
+
 namespace quadrille::runtime {
 namespace {
 
@@ -54,8 +56,15 @@ detail::CallResponse response_in(const control::v1::Effect& effect) {
           stored.is_resend()};
 }
 
+void EffectStep::perform_change(Effect& effect, const std::function<void()>& execute) const {
+  auto& runner = static_cast<StepRunner&>(step_runner());
+  const auto earlier_changes = runner.changes().size();
+  perform(effect, execute);
+  if (runner.runs_for_its_events()) runner.changes().note(effect, earlier_changes);
+}
+
 std::int64_t EffectStep::perform_numeric(Effect effect, const std::function<std::int64_t()>& execute) const {
-  perform(effect, [&] { effect.set_number(execute()); });
+  perform_change(effect, [&] { effect.set_number(execute()); });
   return effect.number();
 }
 
@@ -111,7 +120,7 @@ void EffectStep::set_timer(std::string_view timer_step, std::optional<std::chron
 std::vector<Step::Row> EffectStep::sql(std::string_view statement, std::span<const std::string> parameters) {
   auto effect = make_effect("sql", {statement});
   for (const auto& parameter : parameters) effect.add_argument(parameter);
-  perform(effect, [&] { store_rows(inner_.sql(statement, parameters), effect); });
+  perform_change(effect, [&] { store_rows(inner_.sql(statement, parameters), effect); });
   return take_rows(effect);
 }
 

@@ -21,7 +21,9 @@ class EffectStep : public Step {
   [[nodiscard]] Round round() const override { return inner_.round(); }
   [[nodiscard]] AlreadyRecorded already_recorded() override { return inner_.already_recorded(); }
   [[nodiscard]] detail::Runner& step_runner() const override { return runtime_of(inner_).step_runner(); }
-  void note_exchange(std::function<void()> undone) override { runtime_of(inner_).note_exchange(std::move(undone)); }
+  void note_exchange() override { runtime_of(inner_).note_exchange(); }
+  void on_undo(std::function<void()> undone) override { runtime_of(inner_).on_undo(std::move(undone)); }
+  void undo_resources() override { runtime_of(inner_).undo_resources(); }
 
   void run_call(detail::OutsideCall& call) const override;
   [[nodiscard]] bool hold(std::string_view resource, std::int64_t amount) override;
@@ -37,6 +39,8 @@ class EffectStep : public Step {
   virtual void perform(Effect& effect, const std::function<void()>& execute) const = 0;
 
  private:
+  /// The same for an effect on the step's tables or counted resources.
+  void perform_change(Effect& effect, const std::function<void()>& execute) const;
   std::int64_t perform_numeric(Effect effect, const std::function<std::int64_t()>& execute) const;
 
   Step& inner_;

@@ -10,7 +10,6 @@
 
 #include <google/protobuf/message.h>
 
-#include <atomic>
 #include <chrono>
 #include <map>
 #include <memory>
@@ -48,7 +47,6 @@ struct PlannedStep {
   std::set<std::string> cancelled_by;                  ///< contract::cancelling_events()
   bool is_or_triggers_pivot = false;                   ///< known only if something cancels it
   bool outside_sagas = false;
-  mutable std::atomic<bool> has_warned_of_add = false;
 
   [[nodiscard]] bool is_compensation() const { return declared->kind == v1::COMPENSATION; }
 };

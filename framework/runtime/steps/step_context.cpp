@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <ranges>
 #include <utility>
 
 namespace quadrille::runtime {
@@ -56,10 +57,8 @@ bool StepContext::hold(std::string_view resource, std::int64_t amount) {
     holds = amount <= std::numeric_limits<std::int64_t>::max() - before && resize_hold(resource, before + amount);
     if (!holds) resize_hold(resource, before);
   }
-  if (holds)
-    held_.emplace(resource, before);
-  else
-    runner_.calls().unreversed().note_denial();
+  if (holds) held_.emplace(resource);
+  note({Use::place, std::string(resource), before, holds});
   return holds || runner_.only_compares();
 }
 
@@ -69,7 +68,18 @@ std::int64_t StepContext::use_resource(Use kind, std::string_view resource, std:
 }
 
 TimePoint StepContext::hold_expiry() const {
-  return now_ + std::ranges::max(step_.timers, {}, &PlannedTimer::after).after;
+  // A step that restores the hold of an earlier one may arm no timer. The participant's longest is late enough.
+  std::chrono::milliseconds longest{0};
+  const auto include = [&](const PlannedStep& step) {
+    for (const auto& timer : step.timers) {
+      const auto chosen = timers_.delays.find(timer.step);
+      longest = std::max(longest, chosen == timers_.delays.end() ? timer.after : chosen->second);
+    }
+  };
+  include(step_);
+  if (step_.timers.empty())
+    for (const auto& other : part_.declared().steps) include(part_.step(other.name));
+  return now_ + longest;
 }
 
 bool StepContext::resize_hold(std::string_view resource, std::int64_t amount) const {
@@ -77,72 +87,76 @@ bool StepContext::resize_hold(std::string_view resource, std::int64_t amount) co
   return amount == 0 || use_resource(Use::place, resource, amount) == ResourceUse::placed;
 }
 
-bool StepContext::is_refusal(const std::multiset<std::string>& events) const {
-  const auto fails = [&](const std::string& name) { return part_.event_type(name).failure; };
-  bool refused = nothing_new_;
-  for (const auto& group : step_.declared->outcomes) {
-    if (group.repeated || std::ranges::none_of(group.events, fails)) continue;
-    if (std::ranges::none_of(group.events, [&](const auto& name) { return fails(name) && events.contains(name); }) &&
-        !nothing_new_)
-      return false;  // one of its decisions is a success, which may need the holds
-    refused = true;
+void StepContext::note(Change change) {
+  if (runner_.runs_for_its_events()) changes_.push_back(std::move(change));
+}
+
+void StepContext::note_exchange() {
+  if (!runner_.runs_for_its_events()) return;
+  if (!changes_.empty()) changes_.back().is_exchange = true;
+  runner_.changes().note_exchange();
+}
+
+void StepContext::on_undo(std::function<void()> undone) {
+  if (runner_.runs_for_its_events() && !changes_.empty()) changes_.back().undone = std::move(undone);
+}
+
+void StepContext::undo(const Change& change) {
+  if (!change.done) return;
+  const auto& name = step_.declared->name;
+  if (change.may_be_rolled_back)
+    throw Error(Disposition::park,
+                "step " + name + " refuses after a ROLLBACK that may have undone its change to " + change.resource +
+                    "; call take() and give() before the first savepoint",
+                ReasonClass::technical);
+  if (change.kind == Use::settle) use_resource(Use::add, change.resource, change.amount);
+  const bool is_undone = change.kind == Use::add ? use_resource(Use::add, change.resource, -change.amount) != 0
+                                                 : resize_hold(change.resource, change.amount);
+  if (!is_undone)
+    throw Error(Disposition::park,
+                "step " + name + " refuses, but has used up what it gave to " + change.resource +
+                    "; use take() instead of add()",
+                ReasonClass::technical);
+  if (change.undone) change.undone();
+}
+
+void StepContext::undo_resources() {
+  if (runner_.is_withdrawing())
+    throw Error(Disposition::park, "a withdrawal cannot call undo_changes(); change nothing until you know that it stays", ReasonClass::contract);
+  if (!runner_.runs_for_its_events()) return;
+  for (const auto& change : changes_ | std::views::reverse) undo(change);
+  changes_.clear();
+  held_.clear();
+  if (first_savepoint_ != SIZE_MAX) first_savepoint_ = 0;
+  runner_.changes().clear();
+}
+
+void StepContext::undo_if_refused(const std::multiset<std::string>& events) {
+  if (changes_.empty() || !(nothing_new_ || is_refusal(part_, *step_.declared, events))) return;
+  // A step that only gives, such as a timeout that frees stock, does not exchange anything.
+  const auto has_taken = [](const Change& one) { return one.is_exchange && one.done && one.amount < 0; };
+  bool exchanges = std::ranges::any_of(changes_, has_taken);
+  for (const auto& change : changes_ | std::views::reverse) {
+    exchanges |= change.is_exchange && change.amount < 0;
+    const bool is_open_hold = change.kind == Use::place && change.done && held_.erase(change.resource) > 0;
+    if (is_open_hold || (change.is_exchange && exchanges)) undo(change);
   }
-  return refused;
 }
 
-bool StepContext::undo_if_refused(const std::multiset<std::string>& events) {
-  if ((held_.empty() && changes_.empty()) || !is_refusal(events)) return false;
-  for (const auto& [resource, before] : held_) resize_hold(resource, before);
-  undo_exchanges();
-  std::map<std::string, long double> added;
-  for (const auto& change : changes_)
-    if (change.done && !change.is_exchange) added[change.resource] += change.delta;
-  return std::ranges::any_of(added, [](const auto& entry) { return entry.second < 0; });
+std::int64_t StepContext::end_hold(Use kind, std::string_view resource) {
+  held_.erase(std::string(resource));  // it may be held again
+  const auto amount = use_resource(kind, resource);
+  note({kind, std::string(resource), amount, amount > 0});
+  return amount;
 }
 
-void StepContext::undo_exchanges() {
-  // A step that only gives, such as a timeout that frees stock, means that to stay.
-  bool exchanges = std::ranges::any_of(changes_, [](const Change& one) { return one.is_exchange && one.done && one.delta < 0; });
-  for (auto change = changes_.rbegin(); change != changes_.rend(); ++change) {
-    if (!change->is_exchange) continue;
-    exchanges |= change->delta < 0;
-    if (!exchanges || !change->done) continue;
-    if (change->may_be_rolled_back)
-      throw Error(Disposition::park,
-                  "step " + step_.declared->name + " refuses after a ROLLBACK that may have undone its change to " +
-                      change->resource + "; call take() and give() before the first savepoint",
-                  ReasonClass::technical);
-    if (use_resource(Use::add, change->resource, -change->delta) == 0)
-      throw Error(Disposition::park, "step " + step_.declared->name + " refuses, but has used up what it gave to " + change->resource + "; use take() instead of add()", ReasonClass::technical);
-    if (change->undone) change->undone();
-  }
-}
+std::int64_t StepContext::release(std::string_view resource) { return end_hold(Use::release, resource); }
 
-void StepContext::note_exchange(std::function<void()> undone) {
-  // A later refusal undoes neither a withdrawal nor a comparison, which is rolled back.
-  if (runner_.is_withdrawing() || runner_.only_compares()) return changes_.pop_back();
-  changes_.back().is_exchange = true;
-  changes_.back().undone = std::move(undone);
-}
-
-void StepContext::forget(std::string_view resource) {
-  if (const auto held = held_.find(resource); held != held_.end()) held_.erase(held);
-}
-
-std::int64_t StepContext::release(std::string_view resource) {
-  forget(resource);
-  return use_resource(Use::release, resource);
-}
-
-std::int64_t StepContext::settle(std::string_view resource) {
-  forget(resource);
-  return use_resource(Use::settle, resource);
-}
+std::int64_t StepContext::settle(std::string_view resource) { return end_hold(Use::settle, resource); }
 
 bool StepContext::add(std::string_view resource, std::int64_t delta) {
   const bool done = use_resource(Use::add, resource, delta) != 0;
-  changes_.push_back({std::string(resource), delta, done});
-  if (!done) runner_.calls().unreversed().note_denial();
+  note({Use::add, std::string(resource), delta, done});
   // The recorded success may have taken the last of it.
   return done || runner_.repeats_success();
 }
@@ -158,6 +172,7 @@ void StepContext::deadline(std::string_view timer_step, std::chrono::millisecond
                     "', which it does not arm in its contract",
                 ReasonClass::contract);
   timers_.delays[std::string(timer_step)] = from_this_attempt(after);
+  for (const auto& resource : held_) resize_hold(resource, use_resource(Use::release, resource));  // with that expiry
 }
 
 void StepContext::set_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) {
@@ -182,15 +197,14 @@ std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<co
   } catch (const SqlError&) {
     // A deferred write of such a run is never sent, so no other write without a result may end it either.
     if (runner_.only_compares() && !asks_for_rows(statement)) return rows;
-    runner_.calls().unreversed().note_denial();
     throw;
   }
-  runner_.calls().unreversed().note_statement(statement);
   if (statement == detail::undo_sql_statement) return rows;  // the store keeps the resources as they are
   if (const auto control = control_of(statement); control == SqlControl::begin || control == SqlControl::savepoint)
     first_savepoint_ = std::min(first_savepoint_, changes_.size());
   else if (control == SqlControl::rollback || control == SqlControl::rollback_to)
-    for (auto i = first_savepoint_; i < changes_.size(); ++i) changes_[i].may_be_rolled_back = true;
+    for (auto i = first_savepoint_; i < changes_.size(); ++i)
+      changes_[i].may_be_rolled_back = changes_[i].kind != Use::place;  // resizing a hold twice does no harm
   return rows;
 }
 

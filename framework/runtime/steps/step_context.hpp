@@ -9,7 +9,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <set>
 #include <string>
 
@@ -37,38 +36,38 @@ class StepContext final : public Step {
   std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) override;
   [[nodiscard]] StepRunner& step_runner() const override { return runner_; }
   void run_call(detail::OutsideCall& call) const override { runner_.send(call); }
-  void note_exchange(std::function<void()> undone) override;
+  void note_exchange() override;
+  void on_undo(std::function<void()> undone) override;
+  void undo_resources() override;
 
   [[nodiscard]] bool uses_sql() const { return uses_sql_; }
   [[nodiscard]] bool nothing_new() const { return nothing_new_; }
   [[nodiscard]] const TimerRequests& timer_requests() const { return timers_; }
-  /// No step compensates a refusal, so it ends the holds of this run and returns what take() has taken. Returns true if
-  /// the step has refused and keeps something that add() has taken.
-  bool undo_if_refused(const std::multiset<std::string>& events);
+  /// No step compensates a refusal, so it ends the holds of this run and returns what take() has taken.
+  void undo_if_refused(const std::multiset<std::string>& events);
 
  private:
   /// A delay that the step sets counts from now(), which may be the time of an earlier attempt.
   [[nodiscard]] std::chrono::milliseconds from_this_attempt(std::chrono::milliseconds delay) const;
+  using Use = ResourceUse::Kind;
   struct Change {
+    Use kind = Use::add;
     std::string resource;
-    std::int64_t delta = 0;
+    std::int64_t amount = 0;  ///< the delta of an add, and otherwise what the saga held before
     bool done = false;
     bool is_exchange = false;  ///< by take() or give()
     std::function<void()> undone{};
     bool may_be_rolled_back = false;
   };
-  [[nodiscard]] bool is_refusal(const std::multiset<std::string>& events) const;
-  void undo_exchanges();
+  void note(Change change);
+  void undo(const Change& change);
+  std::int64_t end_hold(Use kind, std::string_view resource);
 
   [[nodiscard]] StepDatabase& database() const { return runner_.database(); }
-
-  /// It may be held anew.
-  void forget(std::string_view resource);
 
   [[nodiscard]] TimePoint hold_expiry() const;
   /// Replaces the saga's hold. False, with no hold left, if the amount is not free.
   bool resize_hold(std::string_view resource, std::int64_t amount) const;
-  using Use = ResourceUse::Kind;
   std::int64_t use_resource(Use kind, std::string_view resource, std::int64_t amount = 0) const;
 
   const Part& part_;
@@ -84,7 +83,7 @@ class StepContext final : public Step {
   const Scope& scope_;
   Round round_;
   TimerRequests timers_;
-  std::map<std::string, std::int64_t, std::less<>> held_;  ///< the resources of this run, with the amount held before
+  std::set<std::string, std::less<>> held_;  ///< the resources that this run has held
 };
 
 }  // namespace quadrille::runtime

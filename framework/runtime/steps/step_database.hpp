@@ -19,6 +19,8 @@ class StepDatabase {
     use([&](Transaction& transaction) { rows = transaction.step_sql(statement, parameters); });
     return rows;
   }
+  /// As far as the database's catalog is known.
+  [[nodiscard]] virtual bool calls_function_that_writes(std::string_view /*statement*/) { return false; }
   /// A step that has used SQL has returned.
   virtual void end_sql() {
     use([](Transaction& transaction) { transaction.end_step_sql(); });

@@ -126,10 +126,9 @@ MessagePtr StepRunner::run_code(const detail::StepEntry& entry, const Message& t
 // event that the contract tells it to copy.
 MessagePtr StepRunner::pass_on(const detail::StepEntry& entry, const Message& trigger) {
   const auto& declared = run_.step;
-  // The state of a shared aggregate would add up the amounts of an event that has undone nothing.
-  const bool would_add_up = declared.kind == v1::COMPENSATION && entry.has_own_state;
-  if (would_add_up && admission_.verdict() == StepAdmission::Verdict::nothing_to_undo &&
-      run_.part.event_type(declared.output).shared)
+  // Its trigger's amounts would report a refund of what was never charged.
+  if (declared.kind == v1::COMPENSATION && admission_.verdict() == StepAdmission::Verdict::nothing_to_undo &&
+      declared.copies.empty() && entry.reason.empty() && !declared.cancels)
     return nothing_undone(declared, entry, trigger);
   MessagePtr event(entry.outcome->New());
   if (!declared.cancels) detail::copy_with_member(trigger, *event);  // a client gives only the reason
@@ -212,6 +211,18 @@ void StepRunner::undo_late(const contract::Step& finisher, const Message& late, 
               ReasonClass::business);
 }
 
+bool is_refusal(const Part& part, const contract::Step& step, const std::multiset<std::string>& events) {
+  const auto fails = [&](const std::string& name) { return part.event_type(name).failure; };
+  const auto has_failed = [&](const std::string& name) { return fails(name) && events.contains(name); };
+  bool has_refused = false;
+  for (const auto& group : step.outcomes) {
+    if (group.repeated || std::ranges::none_of(group.events, fails)) continue;
+    if (std::ranges::none_of(group.events, has_failed)) return false;  // this success may need the holds
+    has_refused = true;
+  }
+  return has_refused;
+}
+
 MessagePtr nothing_undone(const contract::Step& step, const detail::StepEntry& entry,
                           const google::protobuf::Message& trigger) {
   return detail::first_outcome(entry, trigger, contract::is_event(*entry.outcome->GetDescriptor()), step.open_events);
@@ -271,11 +282,33 @@ void StepRunner::step_threw(bool by_effect, bool after_call) {
   calls_.step_threw(by_effect);
 }
 
+std::optional<RunChanges::Ending> StepRunner::ending_without_compensation(
+    std::span<const contract::EventType* const> events) const {
+  const auto& step = run_.step;
+  if (events.empty() || run_.part.orchestrates()) return std::nullopt;
+  const auto is_pending = [&](const auto* event) { return event->name == step.pending; };
+  if (std::ranges::any_of(events, is_pending)) return RunChanges::Ending::wait;
+
+  std::multiset<std::string> results;
+  for (const auto* event : events)
+    if (step.is_result(event->name)) results.insert(event->name);
+  // A timeout or a compensation whose only event is a failure has no choice, and so does not refuse.
+  const auto is_success = [&](const std::string& event) { return !run_.part.event_type(event).failure; };
+  const bool has_choice = std::ranges::any_of(step.emits(), is_success);
+  if (has_choice && is_refusal(run_.part, step, results)) return RunChanges::Ending::refusal;
+
+  const auto decides_the_saga = [](const auto* event) { return event->failure || event->is_end(); };
+  if (step.kind != v1::QUERY || std::ranges::any_of(events, decides_the_saga)) return std::nullopt;
+  return run_.part.step(step.name).outside_sagas ? std::nullopt : std::optional(RunChanges::Ending::query);
+}
+
 void StepRunner::review(std::span<Message* const> events) {
   admission_.check_partial_undo();
   std::vector<const contract::EventType*> types;
   types.reserve(events.size());
   for (const auto* event : events) types.push_back(&run_.part.event_type(std::string(event->GetTypeName())));
+  if (const auto ending = changes_.size() == 0 ? std::nullopt : ending_without_compensation(types))
+    changes_.require_none_left(run_.step, *ending, run_.database);
   for (const auto& key : calls_.step_emits(types))
     log(detail::LogLevel::warn, "the step refuses after its call " + key +
                                     "; `quadrille calls list` shows it until it is dismissed. If nothing is left to "

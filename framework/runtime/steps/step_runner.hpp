@@ -2,6 +2,7 @@
 
 #include "quadrille/step.hpp"
 #include "runtime/calls/step_calls.hpp"
+#include "runtime/steps/run_changes.hpp"
 #include "runtime/steps/step_admission.hpp"
 #include "runtime/waits/later_result.hpp"
 #include "runtime/waits/withdrawals.hpp"
@@ -28,6 +29,8 @@ class StepRunner final : public detail::Runner {
   [[nodiscard]] bool is_discarded() const { return later_result_.is_discarded(); }
   [[nodiscard]] bool needs_inquiry(const Message& notice) const { return later_result_.needs_inquiry(notice); }
   [[nodiscard]] bool is_withdrawing() const { return withdrawals_.is_running(); }
+  /// A comparison is rolled back, and a withdrawal stays whatever the step returns afterwards.
+  [[nodiscard]] bool runs_for_its_events() const { return !only_compares() && !is_withdrawing(); }
   /// The step has done nothing but a withdrawal, which has failed.
   [[nodiscard]] bool has_undone_all_effects() const { return withdrawals_.was_undone() && !has_own_effect_; }
   /// A call that is sent at most once has got no answer.
@@ -39,7 +42,9 @@ class StepRunner final : public detail::Runner {
 
   void before_call() override;
   [[nodiscard]] bool runs_command() const override { return run_.step.start == contract::Start::command; }
-  void note_no_reversal() override { calls_.unreversed() = {}; }
+  void note_no_reversal() override { calls_.note_no_reversal(); }
+  [[nodiscard]] bool has_used_sql() const override { return changes_.has_statements(); }
+  void keep_changes() override { changes_.keep(); }
   [[nodiscard]] std::string cancel_reason(const Message& trigger, std::string_view usual) const override;
   void log(detail::LogLevel level, std::string_view text) const override;
   void send(detail::OutsideCall& call);
@@ -49,11 +54,12 @@ class StepRunner final : public detail::Runner {
   /// Called while the step's exception is handled. `by_effect`: a function of Step has thrown it. `after_call`: the
   /// step has used no resource and no SQL since its last call.
   void step_threw(bool by_effect, bool after_call);
-  /// Checks the events that the step has returned against its calls, before they are recorded.
+  /// Checks the events that the step has returned against its changes and calls, before they are recorded.
   void review(std::span<Message* const> events);
 
   [[nodiscard]] const StepCalls::Run& context() const { return run_; }
   [[nodiscard]] StepCalls& calls() { return calls_; }
+  [[nodiscard]] RunChanges& changes() { return changes_; }
   [[nodiscard]] StepAdmission& admission() { return admission_; }
 
  private:
@@ -65,6 +71,9 @@ class StepRunner final : public detail::Runner {
   /// Calls `code` for each event that the compensation undoes, newest first. Returns the last outcome.
   [[nodiscard]] MessagePtr undo_each(const detail::StepEntry& entry, const Message& trigger,
                                      const std::function<MessagePtr(const Message&)>& code);
+  /// Empty if a compensation can undo the run, or if nothing has to.
+  [[nodiscard]] std::optional<RunChanges::Ending> ending_without_compensation(
+      std::span<const contract::EventType* const> events) const;
   /// Calls the compensation of `finisher` for the success in `late`.
   void undo_late(const contract::Step& finisher, const Message& late, const detail::StepCode& code);
 
@@ -72,6 +81,7 @@ class StepRunner final : public detail::Runner {
   StepCalls calls_{run_};
   StepAdmission admission_;
   RunNotes notes_;
+  RunChanges changes_;
   LaterResult later_result_{run_, calls_, admission_, notes_};
   Withdrawals withdrawals_{run_, calls_, admission_, notes_, *this};
   bool has_lost_answer_ = false;
@@ -84,6 +94,9 @@ class StepRunner final : public detail::Runner {
 [[nodiscard]] inline StepAdmission& admission_of(Step& step) {
   return static_cast<StepRunner&>(runtime_of(step).step_runner()).admission();
 }
+
+/// Whether each part of the step's outcome that can fail is a failure.
+[[nodiscard]] bool is_refusal(const Part& part, const contract::Step& step, const std::multiset<std::string>& events);
 
 /// The outcome of a compensation with nothing to undo.
 [[nodiscard]] MessagePtr nothing_undone(const contract::Step& step, const detail::StepEntry& entry,

@@ -305,10 +305,7 @@ std::vector<std::string> UnitOfWork::conclude(const PlannedStep& step,
                 "step " + running_step_ + " fans out over " + std::to_string(items) + " items, and the limit is " +
                     std::to_string(max_items) + "; put several items into one event",
                 ReasonClass::contract);
-  if (context.undo_if_refused(types) && !step.has_warned_of_add.exchange(true))
-    tally_.warnings.push_back(
-        {"step " + running_step_ + " refused, but keeps what it took with add(); use take() unless that is intended",
-         {.saga = cause.saga_id, .step = running_step_}});
+  context.undo_if_refused(types);
   auto& runner = context.step_runner();
   const auto& cause_scope = runner.context().scope;
   const auto next_rounds = with_round_discounted(step, cause.hops, cause_scope, scope_after(step, cause_scope, types));

@@ -2,10 +2,12 @@
 
 #include "contract/key_field.hpp"
 #include "contract/orchestration.hpp"
+#include "quadrille/history.hpp"
 #include "runtime/calls/proof_of_result.hpp"
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 namespace quadrille::runtime {
 namespace {
@@ -53,6 +55,15 @@ bool has_fields_besides_key(const google::protobuf::Message& notice) {
   std::vector<const google::protobuf::FieldDescriptor*> fields;
   notice.GetReflection()->ListFields(notice, &fields);
   return fields.size() > 1;
+}
+
+/// The usual notice of a payment that has succeeded at once finds no pending event in the state, and needs none.
+MessagePtr run_discarded(const LaterResult::Code& code) {
+  struct Mark {
+    bool before = std::exchange(detail::is_in_discarded_run, true);
+    ~Mark() { detail::is_in_discarded_run = before; }
+  } const mark;
+  return code();
 }
 
 }  // namespace
@@ -144,14 +155,22 @@ bool LaterResult::repeats_failure(const Message& notice, const Code& code) {
 
 MessagePtr LaterResult::run_for_late_result(const Message& notice, const Code& code) {
   MessagePtr outcome;
+  // A repeated failure may meet the rows of the first one, or find no pending event. A success must not be lost in
+  // that way.
+  const auto is_only_a_failure = [&] {
+    discard_run();
+    if (!compare(notice, code).empty()) return false;
+    discard_run();
+    return true;
+  };
   try {
     outcome = code();
   } catch (const SqlError&) {
-    // A repeated failure may meet the rows of the first one. A success must not be lost in that way.
-    discard_run();
-    if (!compare(notice, code).empty()) throw;
-    discard_run();
-    return nullptr;
+    if (is_only_a_failure()) return nullptr;
+    throw;
+  } catch (const detail::AbsentEvent&) {
+    if (is_only_a_failure()) return nullptr;
+    throw;
   }
   auto success = notes_.has_nothing_new ? nullptr : as_late(std::move(outcome));
   if (!success || !old_answers_) return success;
@@ -207,7 +226,7 @@ std::string LaterResult::compare(const Message& notice, const Code& code) {
   auto& repeated = repeated_.emplace(run_.part, run_.step, notice, admission_.ruling().because);
   old_answers_.reset();
   try {
-    const auto outcome = code();
+    const auto outcome = run_discarded(code);
     return notes_.has_nothing_new ? "" : repeated.objection_to(detail::unwrapped(*outcome));
   } catch (const std::exception&) {
     if (!repeated.explains_failure()) throw;
@@ -220,7 +239,7 @@ std::string LaterResult::compare_with_success(const Message& notice, const Code&
   run_.database.begin_tentative();
   const auto& events = run_.cause.earlier_success->events;
   auto& repeated = repeated_.emplace(run_.part, run_.step, notice, &events.back());
-  const auto outcome = code();
+  const auto outcome = run_discarded(code);
   std::string objection;
   if (!notes_.has_nothing_new)
     objection = objection_to_events(repeated, run_.part.events_of(run_.part.step(run_.step.name), *outcome), events);

@@ -15,7 +15,7 @@ struct Office {
 };
 
 struct OfficeService final : office::v1::steps::OfficeWith<Office> {
-  quadrille::Provider mailer{"mailer"};
+  quadrille::Provider mailer{"mailer", {.keeps_keys = std::chrono::hours(24)}};
 
   MailSent send_mail(const OrderPlaced& order, Step& step, const Office& office) override {
     if (office.mail_sent) return step.already_recorded();

@@ -151,14 +151,14 @@ struct Garage : hire::steps::Garage {
     // A write before the call keeps the step's own transaction open.
     if (id.starts_with("now") || id.starts_with("crowd")) book("charge", step);
     if (call("charge", step) == 1 && id.starts_with("unanswered")) throw std::runtime_error("not this time");
-    auto pending = quadrille::from<hire::Pending>(booked);
+    auto pending = quadrille::from<hire::Pending, "charge_id">(booked);
     pending.set_charge_id("ch_" + id);
     if (id.starts_with("later") || id.starts_with("early") || id.starts_with("unpaid")) return pending;
-    return quadrille::from<hire::Charged>(pending);
+    return quadrille::from<hire::Charged, "transfer">(pending);
   }
   FinishChargeResult finish_charge(const hire::Notice& notice, Step& step) override {
     book("finish", step);
-    return quadrille::from<hire::Charged>(notice);
+    return quadrille::from<hire::Charged, "account">(notice);
   }
   void withdraw_charge(const hire::Pending&, Step& step) override { call("withdraw", step); }
   HandResult hand(const hire::Charged&, Step& step) override {
@@ -179,11 +179,13 @@ struct Garage : hire::steps::Garage {
   /// Returns how often a step has got this far with this request.
   int call(const std::string& verb, Step& step) {
     const auto request = verb + " " + step.key();
-    step.call(verb, [&](const std::string& key) {
-      if (step.key().starts_with("crowd")) meet_the_crowd(step.key());
-      const std::scoped_lock lock(mutex);
-      keys[request].insert(key);
-    });
+    step.call(verb,
+              [&](const std::string& key) {
+                if (step.key().starts_with("crowd")) meet_the_crowd(step.key());
+                const std::scoped_lock lock(mutex);
+                keys[request].insert(key);
+              },
+              {.keeps_keys = std::chrono::hours(6)});
     const std::scoped_lock lock(mutex);
     return ++runs[request];
   }

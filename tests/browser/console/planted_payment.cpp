@@ -19,9 +19,11 @@ class PlantedPaymentService final : public v1::steps::PaymentWith<MisfoldedPayme
                                  const MisfoldedPayment& payment) override {
     if (step.key().starts_with("amount"))
       static_cast<void>(step.call("authorize " + std::to_string(100 * placed.amount_cents()) + " cents",
-                                  [](const std::string&) { return std::string("approved"); }));
+                                  [](const std::string&) { return std::string("approved"); },
+                                  {.keeps_keys = std::chrono::hours(6)}));
     if (step.key().starts_with("answer")) {
-      const auto answer = step.call("authorize", [](const std::string&) { return std::string("garbled"); });
+      const auto answer = step.call("authorize", [](const std::string&) { return std::string("garbled"); },
+                                    {.keeps_keys = std::chrono::hours(6)});
       if (answer != "approved") throw quadrille::Error(quadrille::Disposition::park, "the bank's answer is " + answer);
     }
     return right_.authorize(placed, step, payment);

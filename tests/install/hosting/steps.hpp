@@ -17,7 +17,7 @@ struct Payment : steps::Payment {
   }
 
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
-    step.call(quadrille::stable_json(order), [](const std::string&) {});
+    step.call(quadrille::stable_json(order), [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
 
     const auto& details = order.details();
     step.query("SELECT set_config('app.tenant', $1, true)", order.tenant());

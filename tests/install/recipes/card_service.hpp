@@ -8,7 +8,7 @@ namespace webshop::payment {
 
 /// The example's payment participant with a card provider, which refunds a charge by its order.
 struct CardService final : v1::steps::PaymentWith<Payment> {
-  quadrille::Provider bank{"bank"};
+  quadrille::Provider bank{"bank", {.keeps_keys = std::chrono::hours(24)}};
 
   v1::ChargeOutcome charge(const order::v1::OrderPlaced& order, Step& step) override {
     const auto charge = bank.post_form(step, "/charges", {{"order", step.key()}, {"cents", order.cents()}});

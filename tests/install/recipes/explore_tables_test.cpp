@@ -121,19 +121,21 @@ TEST_F(ExploredTables, BudgetEndsTheSearchAtTheSameRunAndReportsTheRest) {
   const auto story = [&](Choreography& system, FakeProvider& provider) { begin(system, provider); };
   const auto report_of = [&](const ExploreBudget& budget) {
     ::testing::internal::CaptureStderr();
-    const auto explored = explore_within(budget, story, {});
-    const auto report = ::testing::internal::GetCapturedStderr();
-    EXPECT_FALSE(explored.is_complete);
-    EXPECT_THAT(report, HasSubstr("after " + std::to_string(explored.runs) + " runs"));
-    return report;
+    std::string failure;
+    try {
+      EXPECT_FALSE(explore_within(budget, story, {}).is_complete);
+    } catch (const std::runtime_error& error) {
+      failure = std::string("fails: ") + error.what();
+    }
+    return ::testing::internal::GetCapturedStderr() + failure;
   };
   const auto report = report_of(ExploreBudget(0, 600));
   EXPECT_THAT(report,
-              AllOf(HasSubstr("now at depth 1"), HasSubstr("% of the budget"),
+              AllOf(HasSubstr("now at depth 1"), HasSubstr("% of the budget"), HasSubstr("fails: "),
                     ::testing::ContainsRegex("Depth 0 of 3 is complete, and at least [0-9]+ stories are left")));
   EXPECT_EQ(report_of(ExploreBudget(0, 600)), report);
   EXPECT_THAT(report_of(ExploreBudget(0, 1)), HasSubstr("after 1 runs"));
-  EXPECT_THAT(report_of(ExploreBudget(3, 1)), HasSubstr("after 3 runs"));
+  EXPECT_THAT(report_of(ExploreBudget(3, 1)), AllOf(HasSubstr("after 3 runs"), ::testing::Not(HasSubstr("fails: "))));
 }
 
 TEST_F(ExploredTables, BudgetEndsARunThatGoesOnAndOn) {
@@ -143,9 +145,8 @@ TEST_F(ExploredTables, BudgetEndsARunThatGoesOnAndOn) {
     for (int id = 2; id < 1000; ++id) system.when(message<BookTrip>("id: '" + std::to_string(id) + "'"));
     ADD_FAILURE() << "the run was not ended";
   };
-  const auto explored = explore_within(ExploreBudget(0, 600), story, {});
-  EXPECT_EQ(explored.runs, 1U);
-  EXPECT_FALSE(explored.is_complete);
+  EXPECT_THAT([&] { explore_within(ExploreBudget(0, 600), story, {}); },
+              ::testing::ThrowsMessage<std::runtime_error>(HasSubstr("after 1 runs")));
 }
 
 }  // namespace

@@ -27,13 +27,14 @@ struct Payment : steps::Payment {
 
   ChargeResult charge(const ChargeCard& card, Step& step) override {
     Charged charged;
-    charged.set_charge_id(
-        step.call("charge", [&](const auto& key) { return bank.create_charge(key, card.id(), 300); }));
+    charged.set_charge_id(step.call("charge", [&](const auto& key) { return bank.create_charge(key, card.id(), 300); },
+                                    {.keeps_keys = std::chrono::hours(6)}));
     if (charged.charge_id().empty()) return Declined{};
     return charged;
   }
   Refunded refund(const Charged& charged, Step& step) override {
-    step.call("refund", [&](const auto& key) { bank.refund(key, charged.charge_id()); });
+    step.call("refund", [&](const auto& key) { bank.refund(key, charged.charge_id()); },
+              {.keeps_keys = std::chrono::hours(6)});
     return {};
   }
 

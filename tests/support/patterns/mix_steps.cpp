@@ -22,7 +22,8 @@ class BankClient {
   BankClient(const Station& station, const MixSurroundings& surroundings)
       : uses_sdk_(station.uses_sdk),
         surroundings_(surroundings),
-        client_("bank", {.key_header = station.keys == Station::Keys::kept ? "Idempotency-Key" : "",
+        client_("bank", {.keeps_keys = std::chrono::hours(6),
+                         .key_header = station.keys == Station::Keys::kept ? "Idempotency-Key" : "",
                          .at_most_once = station.keys == Station::Keys::at_most_once}) {
     network_.serve(&client_);
   }
@@ -30,14 +31,16 @@ class BankClient {
   /// The status in the answer, or "lost".
   std::string status_after(Step& step, const std::string& verb, const std::string& path) const {
     const auto request = [&](const std::string& key) { return body_of(send(key, verb, path)); };
-    if (uses_sdk_) return status_in(step.call("bank", verb + " " + path, request));
+    if (uses_sdk_)
+      return status_in(step.call("bank", verb + " " + path, request, {.keeps_keys = std::chrono::hours(6)}));
     const auto answer = client_.post(step, {"/{}/{}", verb, path});
     return answer.is_lost() ? "lost" : answer.text("status");
   }
   /// A call whose answer the step does not need.
   void call(Step& step, const std::string& verb, const std::string& path) const {
     if (uses_sdk_)
-      step.call("bank", verb + " " + path, [&](const std::string& key) { body_of(send(key, verb, path)); });
+      step.call("bank", verb + " " + path, [&](const std::string& key) { body_of(send(key, verb, path)); },
+                {.keeps_keys = std::chrono::hours(6)});
     else
       client_.post(step, {"/{}/{}", verb, path});
   }
@@ -155,6 +158,7 @@ class MixSteps final : public detail::StepsBase {
   }
 
   void write(const Body& body, const std::string& mark, Step& step) const {
+    step.keep_changes();  // the marks count the runs that commit
     if (body.counts) static_cast<void>(step.add(mark, 1));
     if (body.sql == Body::Sql::insert) step.query("INSERT INTO marks VALUES ($1)", mark);
     if (body.sql == Body::Sql::unique_insert) step.query("INSERT INTO marks VALUES ($1, true)", mark);
@@ -241,9 +245,12 @@ class MixSteps final : public detail::StepsBase {
   }
 
   Outcome remind(const pb::Message&, Step& step) const {
-    step.call("remind", [&](const std::string& key) {
-      if (surroundings_.send(key, "remind", step.key()).status == MixBank::Reply::lost) throw Unknown("remind");
-    });
+    step.call("remind",
+              [&](const std::string& key) {
+                if (surroundings_.send(key, "remind", step.key()).status == MixBank::Reply::lost)
+                  throw Unknown("remind");
+              },
+              {.keeps_keys = std::chrono::hours(6)});
     return blank("Remind");
   }
 

@@ -114,6 +114,7 @@ class RandomParticipant final : public OfContract<Participant> {
       if (!fails && (rpc.kind == v1::COMPENSATABLE || rpc.kind == v1::PIVOT))
         fails = !charge(step, (may_fail ? "charge or decline " : "charge ") + path);
       if (rpc.kind == v1::OBSERVER || (rpc.kind != v1::COMPENSATION && dice / 7 % 2 == 0)) mail(step, "mail " + path);
+      if (fails) step.needs_no_reversal();  // of the mail
       if (writes && !writes_first) effects_->write(step, path);
     }
     identify(*outcome->GetReflection()->MutableMessage(outcome.get(), type.field(fails ? 1 : 0)), id, path);
@@ -132,16 +133,20 @@ class RandomParticipant final : public OfContract<Participant> {
 
   // The plain recipe, with no regard for rounds, items, races or repetitions.
   bool charge(Step& step, const std::string& request) const {
-    return step.call(request, [&](const std::string& key) { return effects_->provider.charge(key, request, 1); });
+    return step.call(request, [&](const std::string& key) { return effects_->provider.charge(key, request, 1); },
+                     {.keeps_keys = std::chrono::hours(6)});
   }
   void mail(Step& step, const std::string& request) const {
-    step.call(request, [&](const std::string& key) { effects_->provider.send(key, request); });
+    step.call(request, [&](const std::string& key) { effects_->provider.send(key, request); },
+              {.keeps_keys = std::chrono::hours(6)});
   }
   void reverse(Step& step, const std::string& path) const {
-    step.call("reverse " + path, [&](const std::string& key) {
-      const bool may_have_failed = entry_of(effects_->provider, "charge or decline " + path).has_value();
-      reverse_charge(effects_->provider, key, (may_have_failed ? "charge or decline " : "charge ") + path);
-    });
+    step.call("reverse " + path,
+              [&](const std::string& key) {
+                const bool may_have_failed = entry_of(effects_->provider, "charge or decline " + path).has_value();
+                reverse_charge(effects_->provider, key, (may_have_failed ? "charge or decline " : "charge ") + path);
+              },
+              {.keeps_keys = std::chrono::hours(6)});
   }
 
   const contract::Participant& declared_;

@@ -23,11 +23,13 @@ std::int64_t ask_outside() {
 /// Each effect uses the results of those before it, so a wrong answer shows as a difference.
 void generated_effects(Step& step, unsigned salt, bool calls) {
   std::mt19937 random((std::stoul(step.key().substr(step.key().find('-') + 1)) * 10) + salt);
+  step.keep_changes();  // its notes
   std::int64_t value = 1;
   for (auto left = calls ? random() % 3 : 0; left > 0; --left) {
     const auto request = "ask " + std::to_string(left) + " " + std::to_string(value);
-    value += left == 1 && random() % 2 == 0 ? step.read(request, ask_outside)
-                                            : step.call(request, [](const auto&) { return ask_outside(); });
+    value += left == 1 && random() % 2 == 0
+                 ? step.read(request, ask_outside)
+                 : step.call(request, [](const auto&) { return ask_outside(); }, {.keeps_keys = std::chrono::hours(6)});
   }
   for (auto left = 1 + (random() % 4); left > 0; --left) {
     const auto choice = random() % 4;
@@ -52,7 +54,7 @@ struct BuggyPayment : Payment {
     const auto charge = bank.post(step, "/charges", {{"amount", amount}, {"order", order.order_id()}});
     generated_effects(step, 1, true);
     if (charge.is_declined() || has_bug(step, "answer")) return Step::refuse<PaymentDeclined>("declined");
-    auto charged = quadrille::from<PaymentCharged>(order);
+    auto charged = quadrille::from<PaymentCharged, "charge_id">(order);
     charged.set_charge_id(charge.text("id"));
     if (has_bug(step, "field")) charged.set_cents(order.cents() / 2);
     step.give("till", order.cents());

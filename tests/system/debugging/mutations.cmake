@@ -41,7 +41,7 @@ change(order caps-amount "placed.set_amount_cents(command.amount_cents())" "plac
 change(order other-quantity "placed.set_quantity(command.quantity())" "placed.set_quantity(77)")
 change(order never-times-out "outcome.mutable_timed_out()" "(outcome.mutable_settled(), nullptr)")
 change(shipping never-books "shipment.booked" true)
-insert(shipping second-call "v1::BookOutcome outcome" "step.call(step.key(), forbidden_call)")
+insert(shipping second-call "v1::BookOutcome outcome" "step.call(step.key(), forbidden_call, {.keeps_keys = std::chrono::hours(6)})")
 insert(shipping cuts-answer "return outcome" "outcome.mutable_booked()->mutable_tracking_code()->pop_back()")
 
 replace_text(payment "v1::AuthorizeOutcome outcome;" "check_risk(step); v1::AuthorizeOutcome outcome;")

@@ -62,11 +62,15 @@ Event perform(const std::string& name, Step& step) {
   for (std::string word; words >> word;) {
     if (word == name + ":starve") no_threads.emplace();
     if (word == name + ":note") note("calls", step.key());  // a call that the framework cannot see
-    if (word == name + ":call") note("calls", step.call("key", [](const std::string& key) { return key; }));
+    if (word == name + ":call")
+      note("calls",
+           step.call("key", [](const std::string& key) { return key; }, {.keeps_keys = std::chrono::hours(6)}));
     if (word == name + ":refused")
-      step.call("charge", [&](const std::string&) {
-        if (!released()) throw quadrille::Error(quadrille::Disposition::park, "400");
-      });
+      step.call("charge",
+                [&](const std::string&) {
+                  if (!released()) throw quadrille::Error(quadrille::Disposition::park, "400");
+                },
+                {.keeps_keys = std::chrono::hours(6)});
     if (word == name + ":hang") std::this_thread::sleep_for(std::chrono::hours(1));
     if (word == name + ":write") static_cast<void>(step.add(step.key(), 1));
     if (word.starts_with(name + ":take-")) static_cast<void>(step.add(word.substr(name.size() + 6), -1));

@@ -21,7 +21,7 @@ class Customers : public Shop {
     settings_.http_caller = "X-User";
     keep_customers_apart(edge_);
     edge_.view<Folded>("/sales", [](const std::string&, const State& sale, const std::string& caller) {
-      auto view = quadrille::from<SaleView>(sale.last<Bought>());
+      auto view = quadrille::from<SaleView, "seen_by">(sale.last<Bought>());
       view.set_seen_by(caller);
       return view;
     });
@@ -87,6 +87,24 @@ TEST_F(Customers, ListGetsTheCallerAndNoParameterOverridesIt) {
   EXPECT_EQ(get_as("eve", "/sales?account=ada").status, 400);
   const auto document = nlohmann::json::parse(quadrille::runtime::openapi_document(sales_, edge_));
   EXPECT_EQ(document["paths"]["/sales"]["get"]["parameters"][0]["name"], "min_cents");
+}
+
+TEST_F(Shop, AViewThatReadsAnAbsentEventFailsAsTheServersFault) {
+  edge_.view<Folded>("/paid", [](const std::string&, const State& sale) { return sale.last<Paid>(); });
+  start();
+  ASSERT_EQ(post("/sales", R"({"sale_id": "1", "account": "ada"})").status, 201);
+  EXPECT_EQ(get("/paid/1").status, 500);
+}
+
+TEST_F(Shop, StartsOutsideLoopbackOnlyIfItIsToldWhoMayCall) {
+  settings_.http = "0.0.0.0:0";
+  expect_no_start("set --http-caller to the header in which your proxy names the caller, or to none");
+  settings_.http_caller = "X-User";
+  expect_no_start(R"(edge.caller_field<BuyLicence>("FIELD");  or  edge.open_to_all("/sales");)");
+  settings_.http = "127.0.0.1:0";
+  settings_.http_caller = "none";
+  start();
+  EXPECT_EQ(post("/sales", R"({"sale_id": "1", "account": "ada"})").status, 201);
 }
 
 TEST_F(Customers, MissingHeaderOrWrongFieldStopsTheStart) {

@@ -17,41 +17,50 @@ using ::testing::HasSubstr;
 /// The id of a hire says what its bank does.
 struct Garage : steps::Garage {
   ChargeResult charge(const Booked& booked, Step& step) override {
-    step.call("charge", [&](const std::string&) {
-      if (loses_charges) throw quadrille::Unknown("charge");
-    });
-    auto pending = from<Pending>(booked);
+    step.call("charge",
+              [&](const std::string&) {
+                if (loses_charges) throw quadrille::Unknown("charge");
+              },
+              {.keeps_keys = std::chrono::hours(6)});
+    auto pending = from<Pending, "charge_id">(booked);
     pending.set_charge_id("ch_" + booked.id());
+    step.keep_changes();  // those of on_failure
     if (booked.id().starts_with("declined")) on_failure(step);
     if (booked.id().starts_with("declined")) return step.refuse<Declined>("no funds", pending);
-    if (booked.id().starts_with("now")) return paid(from<Charged>(pending), step);
+    if (booked.id().starts_with("now")) return paid(from<Charged, "transfer">(pending), step);
     return pending;
   }
   FinishChargeResult finish_charge(const Notice& notice, Step& step, const State& state) override {
     if (notice.status() == "processing") return step.already_recorded();
+    step.keep_changes();
     if (notice.status() == "failed") on_failure(step);
-    if (notice.status() == "failed") return step.refuse<Declined>("the payment failed");
-    if (notice.status() == "authorized") step.call("capture", [&](const std::string&) { ++captures; });
+    if (notice.status() == "failed") return step.refuse<Declined>("the payment failed", state.last<Pending>());
+    if (notice.status() == "authorized")
+      step.call("capture", [&](const std::string&) { ++captures; }, {.keeps_keys = std::chrono::hours(6)});
     if (notice.status() == "unreadable" || rejects_notices) throw std::runtime_error("not now");
     step.query("UPDATE orders SET cents = cents + 1 WHERE id = 1");
     step.give("takings", 1);
     if (step.key() == "last" && !step.take("cars", 1)) return step.refuse<Declined>("no car is left");
+    // After an immediate success, the state lacks that event too. The usual notice must pass all the same.
+    if (state.has<Declined>() && !state.has<Pending>()) return paid(from<Charged, "account">(notice), step);
     return paid(from<Charged>(state.last<Pending>(), notice), step);
   }
   void withdraw_charge(const Pending& pending, Step& step) override {
     if (withdraw) return withdraw(step);
-    step.call("bank", "withdraw", [&](const std::string&) {
-      if (pending.id() == "lost") throw quadrille::Unknown("withdraw");
-      if (pending.id() == "busy") throw quadrille::RetryAfter(std::chrono::hours(1), "too many requests");
-      if (pending.id() == "refused") throw quadrille::Error(quadrille::Disposition::park, "it has succeeded");
-    });
+    step.call("bank", "withdraw",
+              [&](const std::string&) {
+                if (pending.id() == "lost") throw quadrille::Unknown("withdraw");
+                if (pending.id() == "busy") throw quadrille::RetryAfter(std::chrono::hours(1), "too many requests");
+                if (pending.id() == "refused") throw quadrille::Error(quadrille::Disposition::park, "it has succeeded");
+              },
+              {.keeps_keys = std::chrono::hours(6)});
   }
   void note_dispute(const Dispute& dispute, Step& step) override {
     step.query("INSERT INTO disputes VALUES ($1, $2) ON CONFLICT DO NOTHING", dispute.charge_id(), dispute.reason());
   }
   HandResult hand(const Charged&, Step&) override { return Handed{}; }
   Refunded refund(const Charged&, Step& step) override {
-    step.call("refund", [&](const std::string&) { ++refunds; });
+    step.call("refund", [&](const std::string&) { ++refunds; }, {.keeps_keys = std::chrono::hours(6)});
     return {};
   }
 
@@ -75,9 +84,12 @@ class LaterResults : public stall::Stall {
                          {.id = "data.*.id", .data = "data.*", .verify = verify, .when = {{"type", "batch"}}});
     edge_.notice<Notice>("/bank", "FinishCharge",
                          {.id = "id", .data = "data", .verify = verify, .when = {{"type", "single"}}});
-    edge_.notice<Dispute>("/bank", "NoteDispute", {.data = "data", .verify = verify, .when = {{"type", "dispute"}}});
-    edge_.notice<Notice>("/brief", "FinishCharge", {.data = "data", .verify = verify, .keep = std::chrono::seconds(1)});
-    edge_.notice<Notice>("/minor", "FinishCharge", {.data = "data", .verify = verify, .may_be_dropped = true});
+    edge_.notice<Dispute>("/bank", "NoteDispute",
+                          {.id = quadrille::no_id, .data = "data", .verify = verify, .when = {{"type", "dispute"}}});
+    edge_.notice<Notice>("/brief", "FinishCharge",
+                         {.id = quadrille::no_id, .data = "data", .verify = verify, .keep = std::chrono::seconds(1)});
+    edge_.notice<Notice>("/minor", "FinishCharge",
+                         {.id = quadrille::no_id, .data = "data", .verify = verify, .may_be_dropped = true});
     settings_.first_retry = std::chrono::milliseconds(50);
   }
   ~LaterResults() override { stop(); }

@@ -93,7 +93,7 @@ TEST_F(LaterResults, NoticeOutlastsKeepWhileAChargeIsOpen) {
             "2"));
   garage_.loses_charges = false;
   EXPECT_TRUE(records("slow", "Handed"));
-  EXPECT_EQ(parked(), "");
+  EXPECT_TRUE(reads("SELECT string_agg(key, ' ') FROM quadrille.waiting WHERE state = 4", "ch_foreign"));
 }
 
 TEST_F(LaterResults, TimerWaitsForANoticeThatADeadInstanceHasClaimed) {

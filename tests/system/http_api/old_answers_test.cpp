@@ -19,10 +19,13 @@ struct AskingGarage : Garage {
   }
   std::string ask(Step& step) {
     if (step.key() == "empty") {
-      const auto receipt = step.call("receipt", [this](const std::string&) { return std::string(is_paid ? "r" : ""); });
+      const auto receipt = step.call("receipt", [this](const std::string&) { return std::string(is_paid ? "r" : ""); },
+                                     {.keeps_keys = std::chrono::hours(6)});
       return receipt.empty() ? "failed" : "paid";
     }
-    if (step.key().ends_with("sdk")) return step.call("inquire", [this](const std::string&) { return status(); });
+    if (step.key().ends_with("sdk"))
+      return step.call("inquire", [this](const std::string&) { return status(); },
+                       {.keeps_keys = std::chrono::hours(6)});
     return bank.post(step, "/inquiries", {}, {.only_reads = step.key().ends_with("read")}).text("status");
   }
   [[nodiscard]] std::string status() const { return is_paid ? "paid" : is_open ? "processing" : "failed"; }
@@ -30,7 +33,7 @@ struct AskingGarage : Garage {
   std::atomic<bool> is_paid = false;
   std::atomic<bool> is_open = false;
   std::atomic<int> mails = 0;
-  quadrille::Provider bank{"bank"};
+  quadrille::Provider bank{"bank", {.keeps_keys = std::chrono::hours(6)}};
   quadrille::detail::ProviderStandIn network{[this](const std::string&, const auto& request) {
     if (request.pattern == "/mails") ++mails;
     return request.receive({200, nlohmann::json{{"status", status()}}.dump()});
@@ -117,10 +120,12 @@ TEST_F(OldAnswers, UsualNoticeIsSilentAlsoIfItsStepReadsTheAnswerOfASharedCall) 
 }
 
 TEST_F(OldAnswers, LateSuccessMakesEachCallOnceAlsoOneThatTheChargeHasMade) {
-  asking_.on_failure = [this](Step& step) { step.call("refresh", [this](const std::string&) { ++asking_.mails; }); };
+  asking_.on_failure = [this](Step& step) {
+    step.call("refresh", [this](const std::string&) { ++asking_.mails; }, {.keeps_keys = std::chrono::hours(6)});
+  };
   asking_.paid = [this](Charged charged, Step& step) {
     asking_.on_failure(step);
-    step.call("capture", [this](const std::string&) { ++asking_.captures; });
+    step.call("capture", [this](const std::string&) { ++asking_.captures; }, {.keeps_keys = std::chrono::hours(6)});
     return charged;
   };
   start(asking_);
@@ -134,11 +139,13 @@ TEST_F(OldAnswers, LateSuccessMakesEachCallOnceAlsoOneThatTheChargeHasMade) {
 
 TEST_F(OldAnswers, LateSuccessIsParkedBeforeItWouldCaptureWithAnotherSession) {
   const auto session = [this](Step& step) {
-    return std::to_string(step.call("session", [this](const std::string&) { return ++asking_.mails; }));
+    return std::to_string(step.call("session", [this](const std::string&) { return ++asking_.mails; },
+                                    {.keeps_keys = std::chrono::hours(6)}));
   };
   asking_.on_failure = session;
   asking_.paid = [this, session](Charged charged, Step& step) {
-    step.call("capture in session " + session(step), [this](const std::string&) { ++asking_.captures; });
+    step.call("capture in session " + session(step), [this](const std::string&) { ++asking_.captures; },
+              {.keeps_keys = std::chrono::hours(6)});
     return charged;
   };
   start(asking_);

@@ -17,14 +17,16 @@ struct Box : steps::Box {
   Dropped drop(const DropSeat&, Step&) override { return {}; }
   void note(const SeatNote&, Step& step) override { on_note(step); }
   void remind(const quadrille::v1::Timer&, Step& step) override {
-    step.call("remind", [&](const std::string&) {
-      ++reminders;
-      if (loses_reminders) throw quadrille::Unknown("remind");
-    });
+    step.call("remind",
+              [&](const std::string&) {
+                ++reminders;
+                if (loses_reminders) throw quadrille::Unknown("remind");
+              },
+              {.keeps_keys = std::chrono::hours(6)});
   }
 
   std::function<Paid(const Payment&, Step&)> on_payment = [](const Payment& payment, Step&) {
-    return from<Paid>(payment);
+    return from<Paid, "voucher", "ticket">(payment);
   };
   std::function<void(Step&)> on_note;
   std::atomic<bool> loses_reminders = false;
@@ -38,7 +40,7 @@ class OwnWaits : public stall::Stall {
     edge_ = {};
     edge_.command<BookSeat>("/seats", "Book");
     edge_.notice<Payment>("/paid", "Confirm", {.id = "id", .verify = verify});
-    edge_.notice<Payment>("/paid-without-id", "Confirm", {.verify = verify});
+    edge_.notice<Payment>("/paid-without-id", "Confirm", {.id = quadrille::no_id, .verify = verify});
     edge_.notice<SeatNote>("/noted", "Note", {.id = "id", .verify = verify});
     edge_.notice<DropSeat>("/closed", "Drop", {.id = "id", .verify = verify, .may_be_dropped = true});
     settings_.first_retry = std::chrono::milliseconds(50);
@@ -85,10 +87,12 @@ class OwnWaits : public stall::Stall {
   /// Until `is_busy_` is cleared, the provider of `confirm` asks for a long pause.
   void let_the_provider_be_busy() {
     box_.on_payment = [this](const Payment& payment, Step& step) {
-      step.call("capture", [this](const std::string&) {
-        if (is_busy_) throw quadrille::RetryAfter(std::chrono::minutes(30), "too many requests");
-      });
-      return from<Paid>(payment);
+      step.call("capture",
+                [this](const std::string&) {
+                  if (is_busy_) throw quadrille::RetryAfter(std::chrono::minutes(30), "too many requests");
+                },
+                {.keeps_keys = std::chrono::hours(6)});
+      return from<Paid, "voucher", "ticket">(payment);
     };
   }
   void end_the_pause() {
@@ -176,10 +180,12 @@ TEST_F(OwnWaits, NoticeWhoseStepHasThrownHoldsUpNeitherATimeoutNorAnotherStep) {
 TEST_F(OwnWaits, PaymentKeepsItsPlaceAfterOneFailureOfItsProvider) {
   settings_.first_retry = std::chrono::minutes(10);
   box_.on_payment = [this](const Payment& payment, Step& step) {
-    step.call("capture", [this](const std::string&) {
-      if (is_busy_) throw quadrille::Error(quadrille::Disposition::retry, "503");
-    });
-    return from<Paid>(payment);
+    step.call("capture",
+              [this](const std::string&) {
+                if (is_busy_) throw quadrille::Error(quadrille::Disposition::retry, "503");
+              },
+              {.keeps_keys = std::chrono::hours(6)});
+    return from<Paid, "voucher", "ticket">(payment);
   };
   start(box_);
   book("1");
@@ -192,7 +198,8 @@ TEST_F(OwnWaits, PaymentKeepsItsPlaceAfterOneFailureOfItsProvider) {
 
 TEST_F(OwnWaits, ObserverWhoseProviderIsBusyHoldsUpNeitherAPaymentNorATimeout) {
   box_.on_note = [](Step& step) {
-    step.call("crm", [](const std::string&) { throw quadrille::RetryAfter(std::chrono::minutes(30), "busy"); });
+    step.call("crm", [](const std::string&) { throw quadrille::RetryAfter(std::chrono::minutes(30), "busy"); },
+              {.keeps_keys = std::chrono::hours(6)});
   };
   start(box_);
   for (const auto* seat : {"paid", "unpaid"}) {
@@ -209,9 +216,9 @@ TEST_F(OwnWaits, ObserverWhoseProviderIsBusyHoldsUpNeitherAPaymentNorATimeout) {
 TEST_F(OwnWaits, NoticeThatAStepWithACallAwaitsPassesTheNoticesThatWaitForThatCall) {
   box_.on_note = [this](Step&) { is_busy_ = false; };
   box_.on_payment = [this](const Payment& payment, Step& step) {
-    step.call("capture", [](const std::string&) {});
+    step.call("capture", [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
     if (is_busy_) throw quadrille::RetryAfter(std::chrono::milliseconds(100), "the note has not come");
-    return from<Paid>(payment);
+    return from<Paid, "voucher", "ticket">(payment);
   };
   start(box_);
   book("1");
@@ -241,7 +248,7 @@ TEST_F(OwnWaits, NoticeWithoutAnIdIsStoredBeforeItsStepRuns) {
 TEST_F(OwnWaits, SecondPaymentIsParkedAndARepetitionLeavesNothingBehind) {
   box_.on_payment = [this](const Payment& payment, Step& step) {
     step.query("UPDATE orders SET cents = cents + 1 WHERE id = 1");
-    step.call("mail", [this](const std::string&) { ++calls_; });
+    step.call("mail", [this](const std::string&) { ++calls_; }, {.keeps_keys = std::chrono::hours(6)});
     Paid paid;
     paid.set_voucher(payment.receipt());
     paid.set_ticket(quadrille::new_uuid());
@@ -262,8 +269,8 @@ TEST_F(OwnWaits, SecondPaymentIsParkedAndARepetitionLeavesNothingBehind) {
 TEST_F(OwnWaits, EqualNoticeDoesNotRunAStepAgain) {
   box_.on_payment = [this](const Payment& payment, Step& step) {
     calls_ += step.read("verify", [] { return 1; });
-    step.call("mail " + quadrille::new_uuid(), [](const std::string&) {});
-    return from<Paid>(payment);
+    step.call("mail " + quadrille::new_uuid(), [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
+    return from<Paid, "voucher", "ticket">(payment);
   };
   start(box_);
   book("1");
@@ -280,7 +287,9 @@ TEST_F(OwnWaits, SecondPaymentIsParkedHoweverItsStepMeetsIt) {
   box_.on_payment = [this](const Payment& payment, Step& step) {
     if (step.key() == "throws" && step.query<int>("DELETE FROM orders WHERE id = 1 RETURNING id").empty())
       throw std::runtime_error("no cart");
-    if (step.key() == "calls") step.call("capture " + payment.receipt(), [this](const std::string&) { ++calls_; });
+    if (step.key() == "calls")
+      step.call("capture " + payment.receipt(), [this](const std::string&) { ++calls_; },
+                {.keeps_keys = std::chrono::hours(6)});
     Paid paid;
     if (step.key() == "converts") step.query<int>("SELECT cents FROM orders WHERE id = 2");
     if (step.key() == "converts") paid.set_voucher("bank:" + payment.receipt());
@@ -305,7 +314,9 @@ TEST_F(OwnWaits, SecondPaymentThatOnlyAnInquiryShowsIsParked) {
     const auto receipt = [this] { return 4711 + calls_; };
     const auto ask = [&](const std::string&) { return receipt(); };
     Paid paid;
-    paid.set_voucher(std::to_string(step.key() == "reads" ? step.read("receipt", receipt) : step.call("receipt", ask)));
+    paid.set_voucher(std::to_string(step.key() == "reads"
+                                        ? step.read("receipt", receipt)
+                                        : step.call("receipt", ask, {.keeps_keys = std::chrono::hours(6)})));
     paid.set_ticket(std::to_string(step.now().time_since_epoch().count()));
     return paid;
   };

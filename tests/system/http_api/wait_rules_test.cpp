@@ -18,11 +18,12 @@ TEST_F(LaterResults, RepeatedNoticeLeavesNothingBehindWhateverItsStatements) {
       {"rejected", unique + " RETURNING number"},
       {"no-row", unique + " ON CONFLICT DO NOTHING RETURNING number"}};
   garage_.paid = [this, statements](Charged charged, Step& step) {
-    step.call("mail", [&](const std::string&) { ++garage_.captures; });
+    step.call("mail", [&](const std::string&) { ++garage_.captures; }, {.keeps_keys = std::chrono::hours(6)});
     step.give("points", 1);
     charged.set_account(
         step.sql(statements.at(step.key().substr(4)), std::vector{step.key()}).at(0).at(0).value_or(""));
-    step.call("send invoice " + charged.account(), [&](const std::string&) { ++garage_.captures; });
+    step.call("send invoice " + charged.account(), [&](const std::string&) { ++garage_.captures; },
+              {.keeps_keys = std::chrono::hours(6)});
     return charged;
   };
   start(garage_);
@@ -53,7 +54,7 @@ TEST_F(LaterResults, RepeatedNoticeIsNotRefusedForWhatTheFirstOneHasTaken) {
 TEST_F(LaterResults, RepeatedFailureLeavesNothingBehindAndARejectedLateSuccessIsKept) {
   as_owner("CREATE TABLE results (id text PRIMARY KEY); GRANT ALL ON results TO PUBLIC");
   garage_.on_failure = [this](Step& step) {
-    step.call("mail", [&](const std::string&) { ++garage_.captures; });
+    step.call("mail", [&](const std::string&) { ++garage_.captures; }, {.keeps_keys = std::chrono::hours(6)});
     step.give("credit", 1);
     if (step.key().ends_with("locks")) step.query("SELECT FROM results FOR UPDATE");
     step.query("INSERT INTO results VALUES ($1)", step.key());
@@ -78,13 +79,14 @@ TEST_F(LaterResults, RepeatedFailureLeavesNothingBehindAndARejectedLateSuccessIs
 TEST_F(LaterResults, RepeatedFailureSendsNothingAndALateSuccessMakesItsOwnCalls) {
   as_owner("CREATE TABLE letters (number serial); GRANT ALL ON letters, letters_number_seq TO PUBLIC");
   garage_.on_failure = [this](Step& step) {
-    step.call("refresh", [&](const std::string&) { garage_.captures += 100; });
+    step.call("refresh", [&](const std::string&) { garage_.captures += 100; }, {.keeps_keys = std::chrono::hours(6)});
     const auto [number] = step.query<std::string>("INSERT INTO letters DEFAULT VALUES RETURNING number").at(0);
-    step.call("send letter " + number, [&](const std::string&) { ++garage_.captures; });
+    step.call("send letter " + number, [&](const std::string&) { ++garage_.captures; },
+              {.keeps_keys = std::chrono::hours(6)});
   };
   garage_.paid = [this](Charged charged, Step& step) {
     garage_.on_failure(step);
-    if (step.key() == "due") step.call("thank", [](const std::string&) {});
+    if (step.key() == "due") step.call("thank", [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
     return charged;
   };
   start(garage_);
@@ -103,14 +105,16 @@ TEST_F(LaterResults, RepeatedFailureSendsNothingAndALateSuccessMakesItsOwnCalls)
 TEST_F(LaterResults, FailedWithdrawalIsRetriedUnderItsKeyAndChangesEverythingOnce) {
   const auto keys = std::make_shared<std::vector<std::string>>();
   garage_.withdraw = [this, keys](Step& step) {
-    step.call("mail", [&](const std::string&) { ++garage_.captures; });
+    step.call("mail", [&](const std::string&) { ++garage_.captures; }, {.keeps_keys = std::chrono::hours(6)});
     step.give("before", 1);
     step.query("UPDATE orders SET cents = cents + 1 WHERE id = 1");
-    step.call("withdraw", [&](const std::string& key) {
-      keys->push_back(key);
-      if (keys->size() == 1) throw quadrille::Unknown("withdraw");
-      if (keys->size() == 2) throw quadrille::RetryAfter(std::chrono::milliseconds(100), "too many requests");
-    });
+    step.call("withdraw",
+              [&](const std::string& key) {
+                keys->push_back(key);
+                if (keys->size() == 1) throw quadrille::Unknown("withdraw");
+                if (keys->size() == 2) throw quadrille::RetryAfter(std::chrono::milliseconds(100), "too many requests");
+              },
+              {.keeps_keys = std::chrono::hours(6)});
     step.give("after", 1);
   };
   start(garage_);
@@ -127,10 +131,12 @@ TEST_F(LaterResults, FailedWithdrawalIsRetriedUnderItsKeyAndChangesEverythingOnc
 TEST_F(LaterResults, RefusedWithdrawalIsListedUntilTheResultArrives) {
   garage_.withdraw = [this](Step& step) {
     step.give("before", 1);
-    step.call("withdraw", [&](const std::string&) {
-      if (++garage_.captures == 1) throw quadrille::Unknown("withdraw");
-      throw quadrille::Error(quadrille::Disposition::park, "it has finished");
-    });
+    step.call("withdraw",
+              [&](const std::string&) {
+                if (++garage_.captures == 1) throw quadrille::Unknown("withdraw");
+                throw quadrille::Error(quadrille::Disposition::park, "it has finished");
+              },
+              {.keeps_keys = std::chrono::hours(6)});
   };
   start(garage_);
   for (const std::string result : {"paid", "failed"}) {
@@ -149,11 +155,14 @@ TEST_F(LaterResults, RefusedWithdrawalIsListedUntilTheResultArrives) {
 
 TEST_F(LaterResults, WithdrawalRunsToItsEndAfterTheFailureHasArrived) {
   garage_.withdraw = [this](Step& step) {
-    step.call("withdraw", [](const std::string&) {});
-    step.call("mail", [&](const std::string&) {
-      if (++garage_.captures % 2 == 1) throw quadrille::RetryAfter(std::chrono::hours(1), "too many requests");
-      if (step.key() == "refused") throw quadrille::Error(quadrille::Disposition::park, "it has failed");
-    });
+    step.call("withdraw", [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
+    step.call("mail",
+              [&](const std::string&) {
+                if (++garage_.captures % 2 == 1)
+                  throw quadrille::RetryAfter(std::chrono::hours(1), "too many requests");
+                if (step.key() == "refused") throw quadrille::Error(quadrille::Disposition::park, "it has failed");
+              },
+              {.keeps_keys = std::chrono::hours(6)});
     step.give("after", 1);
   };
   start(garage_);
@@ -190,7 +199,7 @@ TEST_F(LaterResults, FirstFailureAfterACancellationCommitsOnceAlsoWhileTheWithdr
 
 TEST_F(LaterResults, SettlingACallRetriesItsParkedNotice) {
   garage_.paid = [](Charged charged, Step& step) {
-    if (!step.call("capture", [](const std::string&) { return false; }))
+    if (!step.call("capture", [](const std::string&) { return false; }, {.keeps_keys = std::chrono::hours(6)}))
       throw quadrille::Error(quadrille::Disposition::park, "not captured");
     return charged;
   };
@@ -218,10 +227,13 @@ TEST_F(LaterResults, FailureAfterASuccessIsParkedAlsoIfItsChangesFindNothing) {
 TEST_F(LaterResults, ChangesOfAWithdrawalPrecedeTheLateSuccessThatOvertakesIt) {
   garage_.withdraw = [this](Step& step) {
     step.query("UPDATE orders SET cents = 2 * cents WHERE id = 1");
-    step.call("withdraw", [&](const std::string&) {
-      if (++garage_.captures > 1) throw quadrille::RetryAfter(std::chrono::hours(1), "too many requests");
-      throw quadrille::Error(quadrille::Disposition::park, "wrong token", quadrille::ReasonClass::configuration);
-    });
+    step.call("withdraw",
+              [&](const std::string&) {
+                if (++garage_.captures > 1) throw quadrille::RetryAfter(std::chrono::hours(1), "too many requests");
+                throw quadrille::Error(quadrille::Disposition::park, "wrong token",
+                                       quadrille::ReasonClass::configuration);
+              },
+              {.keeps_keys = std::chrono::hours(6)});
   };
   start(garage_);
   book("1");

@@ -25,7 +25,7 @@ void CardPayment::give_back(const std::string& order) const {
 }
 
 payment::v1::AuthorizeOutcome CardPayment::authorize(const order::v1::OrderPlaced& placed, Step& step) {
-  step.call("charge", [&](const std::string& key) { charge(key, step.key(), placed.amount_cents()); });
+  step.call("charge", [&](const std::string& key) { charge(key, step.key(), placed.amount_cents()); }, {.keeps_keys = std::chrono::hours(6)});
   payment::v1::AuthorizeOutcome outcome;
   outcome.mutable_authorized()->set_customer_id(placed.customer_id());
   outcome.mutable_authorized()->set_amount_cents(placed.amount_cents());
@@ -41,7 +41,7 @@ payment::v1::LapseOutcome CardPayment::lapse(const quadrille::v1::Timer&, Step&)
 }
 
 payment::v1::VoidOutcome CardPayment::void_(const inventory::v1::StockRefused& refused, Step& step) {
-  step.call("refund", [&](const std::string&) { give_back(step.key()); });
+  step.call("refund", [&](const std::string&) { give_back(step.key()); }, {.keeps_keys = std::chrono::hours(6)});
   payment::v1::VoidOutcome outcome;
   outcome.mutable_voided()->set_reason(refused.reason());
   return outcome;

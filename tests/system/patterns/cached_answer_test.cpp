@@ -34,19 +34,23 @@ class CachedAnswer : public ScriptedSales {
     pqxx::nontransaction(connection).exec("INSERT INTO taxes VALUES ('Ely', " + std::to_string(percent) + ")");
   }
   int ask(Step& step, int stored_elsewhere = 19) {
-    return step.call("tax", [&](const auto&) {
-      store_elsewhere(stored_elsewhere);
-      return 19;
-    });
+    return step.call("tax",
+                     [&](const auto&) {
+                       store_elsewhere(stored_elsewhere);
+                       return 19;
+                     },
+                     {.keeps_keys = std::chrono::hours(6)});
   }
   static void store(Step& step, int percent) {
     step.query("INSERT INTO taxes VALUES ('Ely', $1) ON CONFLICT (town) DO UPDATE SET percent = $1", percent);
   }
   void charge(Step& step, int percent) {
-    step.call("charge " + std::to_string(100 + percent), [&](const auto&) {
-      if (failures_-- > 0) throw Error(Disposition::retry, "the bank is busy");
-      ++charges_;
-    });
+    step.call("charge " + std::to_string(100 + percent),
+              [&](const auto&) {
+                if (failures_-- > 0) throw Error(Disposition::retry, "the bank is busy");
+                ++charges_;
+              },
+              {.keeps_keys = std::chrono::hours(6)});
   }
 
   std::atomic<int> charges_ = 0;
@@ -64,7 +68,7 @@ TEST_P(CachedAnswerInOrder, IsListedWhileItsStepGoesOn) {
       if (action == "ask" && !is_stored) ask(step);
       if (action == "store" && !is_stored) store(step, 19);
       if (action == "charge") charge(step, 19);
-      if (action == "mail") step.call("mail", [](const auto&) {});
+      if (action == "mail") step.call("mail", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
     }
     return true;
   });
@@ -86,7 +90,7 @@ TEST_F(CachedAnswer, ChangedChargeIsParked) {
     charge(step, percent);
     store(step, percent);
     step.query("TABLE tally");
-    step.call("mail", [](const auto&) {});
+    step.call("mail", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
     return true;
   });
   EXPECT_EQ(parked(), 1);
@@ -98,7 +102,7 @@ TEST_F(CachedAnswer, ChargeThatTheFirstRunHasReversedIsParked) {
     const bool is_stored = stored(step).has_value();
     charge(step, 19);
     if (is_stored) return true;
-    step.call("refund", [&](const auto&) { store_elsewhere(19); });
+    step.call("refund", [&](const auto&) { store_elsewhere(19); }, {.keeps_keys = std::chrono::hours(6)});
     store(step, 19);
     return false;
   });

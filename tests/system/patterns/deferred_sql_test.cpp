@@ -14,7 +14,7 @@ using DeferredSql = ScriptedSales;
 TEST_F(DeferredSql, WritesAfterCallsHoldNoConnection) {
   std::atomic<int> writes = 0;
   sell([&](Step& step, int sale) {
-    step.call("charge", [](const auto&) {});
+    step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
     if (sale < 10) return true;
     step.query("INSERT INTO sales VALUES ($1)", sale);
     ++writes;
@@ -27,11 +27,12 @@ TEST_F(DeferredSql, WritesAfterCallsHoldNoConnection) {
 TEST_F(DeferredSql, ErrorArrivesAtItsStatementAndRepeatsNoCall) {
   std::atomic<int> calls = 0;
   sell([&](Step& step, int sale) {
-    step.call("charge", [&](const auto&) { ++calls; });
+    step.call("charge", [&](const auto&) { ++calls; }, {.keeps_keys = std::chrono::hours(6)});
     step.query("UPDATE tally SET n = n + 1");
     try {
       step.query("INSERT INTO sales VALUES ($1)", sale % 50);
     } catch (const SqlError&) {
+      step.keep_changes();
       return false;
     }
     return true;
@@ -51,7 +52,7 @@ TEST_F(DeferredSql, NeitherACallNorAFailureFollowsFromAWriteThatFails) {
       return false;
     }
     if (sale % 2 == 0) throw Error(Disposition::park, "the row is new");
-    return step.call("charge", [&](const auto&) { return ++calls > 0; });
+    return step.call("charge", [&](const auto&) { return ++calls > 0; }, {.keeps_keys = std::chrono::hours(6)});
   });
   EXPECT_EQ(events("kiosk", "Declined"), sales);
   EXPECT_EQ(calls, 0);
@@ -94,11 +95,13 @@ TEST_F(DeferredSql, StepThatQueriesBeforeItsCallCatchesTheErrorOfItsWrite) {
   std::atomic<int> calls = 0;
   sell([&](Step& step, int sale) {
     if (!step.query("SELECT id FROM sales").empty()) return false;
-    step.call("charge", [&](const auto&) { return ++calls > 1 || eventually([&] { return calls > 1; }); });
+    step.call("charge", [&](const auto&) { return ++calls > 1 || eventually([&] { return calls > 1; }); },
+              {.keeps_keys = std::chrono::hours(6)});
     try {
       return step.query("INSERT INTO sales VALUES (0)").empty();
     } catch (const SqlError&) {
-      return step.call("reverse " + std::to_string(sale), [](const auto&) { return false; });
+      return step.call("reverse " + std::to_string(sale), [](const auto&) { return false; },
+                       {.keeps_keys = std::chrono::hours(6)});
     }
   });
   EXPECT_EQ(events("kiosk", "Charged"), 1);
@@ -156,7 +159,7 @@ TEST_F(DeferredSql, NoCallAndNoEndlessLoopFollowsFromAnAssumedRow) {
   std::atomic<int> calls = 0;
   sell([&](Step& step, int sale) {
     while (!step.query("DELETE FROM sales RETURNING 1").empty())
-      if (sale % 20 != 0) step.call("mail", [&](const auto&) { ++calls; });
+      if (sale % 20 != 0) step.call("mail", [&](const auto&) { ++calls; }, {.keeps_keys = std::chrono::hours(6)});
     return true;
   });
   EXPECT_EQ(calls, 0);

@@ -166,7 +166,7 @@ TEST_F(Interfaces, CallsForOneAggregateNeverOverlap) {
   struct Calling : credit::Customers {
     std::atomic<int> running = 0;
     credit::TakeOutcome take(const credit::Opened& order, Step& step, const credit::Customer& customer) override {
-      step.call("check the customer", [](const std::string&) {});
+      step.call("check the customer", [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
       EXPECT_EQ(++running, 1);
       std::this_thread::sleep_for(30ms);
       --running;

@@ -26,7 +26,7 @@ TEST_F(LockingClause, BeforeACallLeavesLaterReadsProtected) {
   create("CREATE TABLE bookings (room int); INSERT INTO sales SELECT generate_series(0, 99)");
   sell([](Step& step, int sale) {
     step.query("SELECT FROM sales WHERE id = $1 FOR UPDATE", sale);
-    step.call("charge", [](const auto&) {});
+    step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
     const auto [count] = step.query<int>("SELECT count(*) FROM bookings").at(0);
     return step.query("INSERT INTO bookings VALUES ($1)", count).empty();
   });
@@ -54,9 +54,10 @@ TEST_P(SecondCall, HoldsNoTurnOfATable) {
   const std::string lock = GetParam() ? " FOR UPDATE" : "";
   sell([&](Step& step, int sale) {
     if (!step.query("SELECT FROM sales WHERE id = $1" + lock, sale).empty()) return false;
-    step.call("tax", [](const auto&) {});
+    step.call("tax", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
     step.query("INSERT INTO sales VALUES ($1) ON CONFLICT (id) DO UPDATE SET id = excluded.id", sale);
-    return step.call("charge", [&](const auto&) { return ++calls > 1 || eventually([&] { return calls > 1; }); });
+    return step.call("charge", [&](const auto&) { return ++calls > 1 || eventually([&] { return calls > 1; }); },
+                     {.keeps_keys = std::chrono::hours(6)});
   });
   EXPECT_EQ(events("kiosk", "Charged"), sales);
   EXPECT_EQ(sql("kiosk", "SELECT max(attempt) FROM quadrille.events"), 1) << "an idle transaction has timed out";
@@ -67,11 +68,11 @@ TEST_P(SecondCall, LeavesOverlappingRangesProtected) {
   const std::string lock = GetParam() ? " FOR UPDATE" : "";
   sell([&](Step& step, int sale) {
     step.query("SELECT FROM sales WHERE id = $1" + lock, sale);
-    step.call("tax", [](const auto&) {});
+    step.call("tax", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
     const int day = sale / 8 * 100 + sale % 8;
     if (!step.query("SELECT FROM nights WHERE day BETWEEN $1 - 10 AND $1 + 10" + lock, day).empty()) return false;
     step.query("INSERT INTO nights VALUES ($1)", day);
-    return step.call("charge", [](const auto&) { return true; });
+    return step.call("charge", [](const auto&) { return true; }, {.keeps_keys = std::chrono::hours(6)});
   });
   EXPECT_EQ(events("kiosk", "Charged"), sales / 8);
 }

@@ -194,7 +194,7 @@ TEST_F(OutsideWriter, LaterUpsertAfterACallInATransactionLosesNoUpdate) {
   sql("kiosk", "INSERT INTO funds VALUES ('ada', 0), ('bob', 0)");
   race("UPDATE funds SET cents = 100 WHERE account = 'bob'", [](Step& step, int) {
     step.query("SAVEPOINT opening");
-    step.call("charge", [](const auto&) {});
+    step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
     for (const auto& [account, cents] : step.query<std::string, int>(
              "SELECT account, sum(cents) FROM funds WHERE account < 'c' GROUP BY account ORDER BY account")) {
       step.query(upsert_fund, account, cents + 1);

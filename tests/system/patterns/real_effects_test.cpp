@@ -87,6 +87,7 @@ class RealStage final : public Stage {
 
   void write(Step& step, const std::string& path) override {
     step.query<>("INSERT INTO public.runs VALUES ($1)", path);
+    step.keep_changes();
   }
   std::int64_t rows(const std::string& participant, const std::string& path) override {
     const auto count = store(participant).begin()->sql("SELECT count(*) FROM public.runs WHERE path = $1", {&path, 1});

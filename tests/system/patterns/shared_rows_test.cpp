@@ -94,7 +94,8 @@ TEST_P(MixesOfSql, LeaveTheTablesOfASerialRunOnTwoInstances) {
         const auto rows = step.sql(text, parameters);
         return rows.empty() || rows[0].empty() ? 0 : std::stoll("0" + rows[0][0].value_or(""));
       };
-      run_script(first_seed + sale, run, [&] { step.call("charge", [](const auto&) {}); });
+      run_script(first_seed + sale, run,
+                 [&] { step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)}); });
       return true;
     };
   };
@@ -147,7 +148,7 @@ INSTANTIATE_TEST_SUITE_P(Seeds, MixesOfSql, ::testing::Range(1U, campaign_size(4
 TEST_F(SharedRows, SortedLocksWithMissingRowsDoNotDeadlock) {
   create(wallet_schema);
   sell([](Step& step, int sale) {
-    step.call("charge", [](const auto&) {});
+    step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
     for (const int account : std::set{0, sale % 2 == 0 ? -100 - sale : 100 + sale}) {
       const auto rows = step.query<int>("SELECT cents FROM wallets WHERE account = $1 FOR UPDATE", account);
       step.query(wallet_writes[0], account, rows.empty() ? 1 : std::get<0>(rows[0]) + 1);
@@ -164,7 +165,7 @@ TEST_F(SharedRows, RunThatHasWrittenLocksAMissingRowBeforeItsCall) {
     step.query("INSERT INTO sales VALUES ($1) RETURNING id", sale);
     const auto rows =
         step.query<int>("SELECT cents + 0 * $2 FROM wallets WHERE account = $1 FOR UPDATE", 10 + sale / 8, sale);
-    step.call("charge", [](const auto&) {});
+    step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
     return step.query(wallet_writes[0], 10 + sale / 8, rows.empty() ? 1 : std::get<0>(rows[0]) + 1).empty();
   });
   EXPECT_EQ(sql("kiosk", "SELECT sum(cents) FROM wallets"), sales);
@@ -208,9 +209,9 @@ TEST_F(SharedRows, AdjustmentAfterACallDoesNotRunTheStepAgain) {
   std::atomic<int> charges = 0;
   sell([&](Step& step, int) {
     if (step.query("SELECT FROM tally WHERE n < 20").empty()) return false;
-    step.call("charge", [&](const auto&) { ++charges; });
+    step.call("charge", [&](const auto&) { ++charges; }, {.keeps_keys = std::chrono::hours(6)});
     if (!step.query("UPDATE tally SET n = n + 1 WHERE n < 20 RETURNING n").empty()) return true;
-    step.call("reverse", [&](const auto&) { --charges; });
+    step.call("reverse", [&](const auto&) { --charges; }, {.keeps_keys = std::chrono::hours(6)});
     return false;
   });
   EXPECT_EQ(charges, 20);
@@ -238,12 +239,12 @@ TEST_F(SharedRows, OwnWritesAndTheTimeDoNotRunAStepAgainAfterItsCall) {
   sell([](Step& step, int sale) {
     if (sale % 2 == 0) {
       step.query(sale % 4 == 0 ? "SELECT now FROM aged" : "SELECT extract(epoch FROM now()) + n FROM tally");
-      step.call("charge", [](const auto&) {});
+      step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
       return step.query("UPDATE tally SET n = 0").empty();
     }
     if (!step.query("SELECT id FROM payments WHERE sale = $1", sale).empty()) return false;
     step.query("INSERT INTO payments (sale) VALUES ($1) RETURNING id", sale);
-    step.call("charge", [](const auto&) {});
+    step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
     return step.query("UPDATE payments SET state = 'paid' WHERE sale = $1", sale).empty();
   });
   EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM payments WHERE state = 'paid'"), sales / 2);
@@ -254,7 +255,7 @@ TEST_F(SharedRows, RunThatHasCalledWithADrawnIdLocksAtOnce) {
   create("CREATE TABLE payments (id serial); GRANT USAGE ON payments_id_seq TO PUBLIC");
   sell([](Step& step, int sale) {
     step.query("INSERT INTO payments DEFAULT VALUES RETURNING id");
-    step.call("charge", [](const auto&) {});
+    step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
     step.query("SELECT count(*) FROM sales");
     step.query("INSERT INTO sales VALUES ($1)", sale);
     const auto [before] = step.query<int>("SELECT n FROM tally").at(0);
@@ -268,7 +269,7 @@ TEST_F(SharedRows, RunThatHasCalledIsNotRepeatedForARowThatItHasLocked) {
   create(wallet_schema);
   sell([](Step& step, int sale) {
     step.query("INSERT INTO sales VALUES ($1) RETURNING id", sale);
-    step.call("charge", [](const auto&) {});
+    step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
     for (const int account : {100 + sale, 0}) {
       const auto rows = step.query<int>("SELECT cents FROM wallets WHERE account = $1 FOR UPDATE", account);
       step.query(wallet_writes[0], account, rows.empty() ? 1 : std::get<0>(rows[0]) + 1);
@@ -296,7 +297,8 @@ TEST_F(SharedRows, NoLockOnATableSpansACall) {
     if (!step.query("SELECT FROM sales WHERE id = $1", sale).empty()) return false;
     step.query("INSERT INTO sales VALUES ($1) ON CONFLICT (id) DO UPDATE SET id = excluded.id", sale);
     // Two calls have to be in progress together. Later sales come only after the first ten.
-    return step.call("charge", [&](const auto&) { return ++calls > 1 || eventually([&] { return calls > 1; }); });
+    return step.call("charge", [&](const auto&) { return ++calls > 1 || eventually([&] { return calls > 1; }); },
+                     {.keeps_keys = std::chrono::hours(6)});
   });
   EXPECT_EQ(events("kiosk", "Charged"), sales);
   EXPECT_EQ(sql("kiosk", "SELECT max(attempt) FROM quadrille.events"), 1) << "an idle transaction has timed out";
@@ -308,7 +310,7 @@ TEST_F(SharedRows, WriteAfterACallLosesNoUpdateWhereTheTableWasLeftUnlocked) {
     if (sale % 4 != 0) return step.query("UPDATE wallets SET cents = cents + 1 WHERE account = 0").empty();
     step.query("INSERT INTO numbers SELECT count(*) FROM numbers");
     const auto [before] = step.query<int>("SELECT sum(cents) FROM wallets WHERE account = 0").at(0);
-    step.call("charge", [](const auto&) {});
+    step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
     return !step.query("SELECT store(0, $1)", before + 1).empty();
   });

@@ -19,8 +19,9 @@ struct CouponKiosk : kiosk::Kiosk {
     try {
       step.query("INSERT INTO coupons VALUES ($1)", sale.item());
     } catch (const quadrille::SqlError& error) {
-      if (error.constraint() == "used_once") return kiosk::Declined{};
-      throw;
+      if (error.constraint() != "used_once") throw;
+      step.keep_changes();
+      return kiosk::Declined{};
     }
     return kiosk::Charged{};
   }
@@ -85,6 +86,7 @@ TEST_F(SqlOfSteps, IsUndoneBeforeARefusalOnlyIfTheStepAsks) {
       step.query("INSERT INTO changes VALUES ($1)", sale.item());
       if (sale.item() != "keep") step.undo_sql();
       step.query("INSERT INTO changes VALUES ('after')");
+      step.keep_changes();
       return kiosk::Declined{};
     }
   } service;
@@ -101,6 +103,34 @@ TEST_F(SqlOfSteps, IsUndoneBeforeARefusalOnlyIfTheStepAsks) {
   EXPECT_EQ(rows_of("changes WHERE id <> 'keep'"), "30");
   EXPECT_EQ(total("kiosk", "fees"), 30 * 11);
   EXPECT_EQ(total("kiosk", "pens"), 100);
+}
+
+TEST_F(SqlOfSteps, ParksARefusalThatDoesNotSayWhetherItsRowsStay) {
+  struct Refusing : CouponKiosk {
+    ChargeResult charge(const kiosk::Opened& sale, Step& step) override {
+      if (sale.item() == "reads") step.query<int>("SELECT count(*) FROM changes");
+      if (sale.item() == "finds nothing") step.query<std::string>("DELETE FROM changes WHERE id = '' RETURNING id");
+      if (sale.item() == "by a function") step.query<int>("SELECT add_change()");
+      if (sale.item().starts_with("writes")) step.query("INSERT INTO changes VALUES ($1)", sale.item());
+      if (sale.item().ends_with("undoes")) step.give("fees", 1), step.undo_changes();
+      if (sale.item().ends_with("keeps")) step.keep_changes();
+      return kiosk::Declined{};
+    }
+  } service;
+  sql("kiosk",
+      "CREATE FUNCTION add_change() RETURNS int LANGUAGE sql AS $$ INSERT INTO changes VALUES ('f') RETURNING 1 $$");
+  Runtime runtime(service, {{"nats-url", system_->nats_url("kiosk")}, {"database-url", system_->service_url("kiosk")}});
+  runtime.start();
+  for (const std::string item :
+       {"reads", "finds nothing", "by a function", "writes", "writes and undoes", "writes and keeps"})
+    runtime.submit("Open", make<kiosk::OpenSale>("id: '" + item + "' item: '" + item + "'"), item);
+  ASSERT_TRUE(records("kiosk", "Declined", 4));
+  ASSERT_TRUE(eventually(
+      [&] { return rows_of("quadrille.waiting WHERE stuck AND reason LIKE '%step.undo_changes()%'") == "2"; }));
+  EXPECT_EQ(rows_of("quadrille.waiting WHERE key IN ('writes', 'by a function')"), "2");
+  EXPECT_EQ(rows_of("changes"), "1");
+  EXPECT_EQ(rows_of("changes WHERE id = 'writes and keeps'"), "1");
+  EXPECT_EQ(rows_of("quadrille.quantities WHERE total > 0"), "0");
 }
 
 TEST_F(SqlOfSteps, LeavesNothingForTheNextStep) {

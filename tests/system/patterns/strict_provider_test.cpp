@@ -120,7 +120,7 @@ TEST_F(StrictProvider, AStepKeepsItsTransactionDuringACallUnlessItHasOnlyRead) {
     kiosk::Returned take_back(const kiosk::ReturnItem&, Step& step) override {
       step.sql(statement, {});
       const auto began = step.sql("SELECT now()", {});
-      step.call("nothing", [](const std::string&) {});
+      step.call("nothing", [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
       is_kept = step.sql("SELECT now()", {}) == began;
       return {};
     }

@@ -19,7 +19,7 @@ struct KioskWithoutCarrier : kiosk::Kiosk {
     step.log().warn("no carrier for ", sale.item(), '\n', 7);
     if (sale.item() == "later" && !std::exchange(has_waited, true))
       throw RetryAfter(std::chrono::minutes(30), "closed");
-    if (sale.item() == "crate") step.call("parcel", [](const std::string&) {});
+    if (sale.item() == "crate") step.call("parcel", [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
     throw Error(Disposition::park, "no carrier");
   }
   kiosk::Refunded refund(const kiosk::SoldOut&, Step&) override { return {}; }

@@ -14,8 +14,9 @@ class SubmittedCalls : public RealCalls {
     fair::Ordered order(const fair::OrderTickets&, Step& step) override {
       ask(step, "charge", "own charge", 100);
       if (busy)
-        static_cast<void>(
-            step.call("own mail of a", [](const auto&) -> bool { throw Error(Disposition::retry, "429"); }));
+        static_cast<void>(step.call("own mail of a",
+                                    [](const auto&) -> bool { throw Error(Disposition::retry, "429"); },
+                                    {.keeps_keys = std::chrono::hours(6)}));
       ask(step, "send", "own mail");
       return {};
     }

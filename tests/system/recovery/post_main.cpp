@@ -30,10 +30,12 @@ void call_provider(const std::string& name, const std::string& email, Step& step
   const std::filesystem::path folder = std::getenv("POST_FOLDER");
   if (std::filesystem::exists(folder / (name + " " + step.key())))
     throw quadrille::Error(quadrille::Disposition::park, "cannot reach " + email);
-  static_cast<void>(step.call("write to " + email, [&](const std::string& key) {
-    std::ofstream(folder / "calls", std::ios::app) << key + "\n";
-    return "sent to " + email;
-  }));
+  static_cast<void>(step.call("write to " + email,
+                              [&](const std::string& key) {
+                                std::ofstream(folder / "calls", std::ios::app) << key + "\n";
+                                return "sent to " + email;
+                              },
+                              {.keeps_keys = std::chrono::hours(6)}));
 }
 
 struct Front final : steps::FrontWith<Addressee> {

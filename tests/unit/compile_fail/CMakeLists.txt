@@ -53,6 +53,7 @@ step_mistake(code_for_the_end Add_kind_RETRIABLE_to_this_step_in_the_contract)
 step_mistake(other_code_without_kind "Complete in purchase.proto:[0-9]+: declare its kind")
 step_mistake(undone_with_state Take_the_trigger_instead_of_the_undone_event)
 step_mistake(call_of_the_base private)
+step_mistake(field_without_source "no source has the field cents of PaymentCharged")
 step_mistake(no_mistake "")
 
 set(unsound ${PROJECT_SOURCE_DIR}/tests/unit/short/unsound)

@@ -32,6 +32,10 @@ class Shipping : public steps::Shipping {
 struct Payment : steps::Payment {
   PaymentRefunded refund(const PaymentCharged&, Step&, const State&) override { return {}; }
 };
+#elif defined(field_without_source)
+PaymentCharged charged(const PaymentDeclined& source) {
+  return quadrille::from<PaymentCharged, "account", "item">(source);
+}
 #elif defined(call_of_the_base)
 struct Payment : steps::Payment {
   ChargeResult charge(const OrderPlaced& order, Step& step) override { return steps::Payment::charge(order, step); }

@@ -164,7 +164,8 @@ TEST_F(BranchingCalls, LongRequestsDifferByTheirEnds) {
   int runs = 0;
   service_.instead_of_pay = [&](Step& step) {
     const auto request = std::string(2000, 'x') + std::to_string(++runs);
-    EXPECT_EQ(step.call(request, [&](const std::string&) { return runs; }), runs);
+    EXPECT_EQ(step.call(request, [&](const std::string&) { return runs; }, {.keeps_keys = std::chrono::hours(6)}),
+              runs);
     if (runs == 1) throw std::runtime_error("a bug");
   };
   order();
@@ -199,9 +200,12 @@ TEST_F(BranchingCalls, TwoKindsOfErrorAreDifferentAnswers) {
   service_.instead_of_pay = [&](Step& step) {
     ++runs;
     try {
-      static_cast<void>(step.call("card one", [&](const std::string&) -> bool {
-        throw Error(runs == 1 ? Disposition::retry : Disposition::park, runs == 1 ? "429" : "400");
-      }));
+      static_cast<void>(step.call("card one",
+                                  [&](const std::string&) -> bool {
+                                    throw Error(runs == 1 ? Disposition::retry : Disposition::park,
+                                                runs == 1 ? "429" : "400");
+                                  },
+                                  {.keeps_keys = std::chrono::hours(6)}));
     } catch (const Error& error) {
       if (error.disposition() == Disposition::retry) {
         service_.ask(step, "send", "delay mail");
@@ -221,7 +225,8 @@ TEST_F(BranchingCalls, ADeclineAfterAChargeThatThrowsItsRefusalDoesNotBookIt) {
     service_.ask(step, "charge", "gift", 100);
     try {
       static_cast<void>(
-          step.call("ship", [&](const std::string&) { return funded ? true : throw Error(Disposition::park, "400"); }));
+          step.call("ship", [&](const std::string&) { return funded ? true : throw Error(Disposition::park, "400"); },
+                    {.keeps_keys = std::chrono::hours(6)}));
     } catch (const Error&) {
       service_.reverse(step, "gift");
       throw;

@@ -169,9 +169,9 @@ TEST_F(CallRules, ARefusedCommandListsItsChargeAndAResendFindsIt) {
 TEST_F(CallRules, AnOperatorsAnswerIsCheckedAtOnce) {
   const auto lost = []<class Answer>(Answer) { return [](const std::string&) -> Answer { throw Unknown("call"); }; };
   service.on_charge = [&](Step& step) {
-    EXPECT_FALSE(step.call("bool", lost(true)));
-    EXPECT_EQ(step.call("byte", lost(std::uint8_t())), 255);
-    EXPECT_EQ(step.call("message", lost(kiosk::Opened())).id(), "x");
+    EXPECT_FALSE(step.call("bool", lost(true), {.keeps_keys = std::chrono::hours(6)}));
+    EXPECT_EQ(step.call("byte", lost(std::uint8_t()), {.keeps_keys = std::chrono::hours(6)}), 255);
+    EXPECT_EQ(step.call("message", lost(kiosk::Opened()), {.keeps_keys = std::chrono::hours(6)}).id(), "x");
   };
   sell();
   for (const auto& answers : {std::pair{"no", "false"}, {"256", "255"}, {"{}", "\n\1x"}}) {
@@ -187,7 +187,8 @@ TEST_F(CallRules, AFallbackIsNotFollowedByTheCallThatItReplaced) {
   bool catches_all = false;
   service.on_charge = [&](Step& step) {
     try {
-      step.call("first", [&](const std::string&) { throw std::range_error(std::to_string(++runs)); });
+      step.call("first", [&](const std::string&) { throw std::range_error(std::to_string(++runs)); },
+                {.keeps_keys = std::chrono::hours(6)});
     } catch (const std::range_error&) {
       charge(step, "second");
       throw NotYet("later");
@@ -209,7 +210,8 @@ TEST_F(CallRules, AVoidRequestAfterAnotherCallIsTheNextCall) {
   refused = {"charge x"};
   service.on_charge = [&](Step& step) {
     EXPECT_THROW(charge(step, "x"), Error);
-    step.call("create the customer", [&](const std::string&) { refused.clear(); });
+    step.call("create the customer", [&](const std::string&) { refused.clear(); },
+              {.keeps_keys = std::chrono::hours(6)});
     charge(step, "x");
     if (++runs == 1) throw NotYet("later");
   };

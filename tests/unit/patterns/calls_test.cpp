@@ -104,7 +104,8 @@ TEST_F(OutsideCalls, ARetryAfterARefusalRepeatsEarlierReads) {
   service_.instead_of_pay = [&](Step& step) {
     const int token = step.read("login", [&] { return ++logins; });
     static_cast<void>(step.call(
-        "receipt", [&](const std::string&) { return token > 1 ? true : throw NotYet("the token has expired"); }));
+        "receipt", [&](const std::string&) { return token > 1 ? true : throw NotYet("the token has expired"); },
+        {.keeps_keys = std::chrono::hours(6)}));
   };
   order();
   world_.advance(1min);
@@ -197,7 +198,7 @@ TEST(RestartOutsideABatch, PassesTheHandlersOfItsStep) {
     int calls = 0;
     void give(const fair::Donate&, Step& step) override {
       try {
-        step.call("thanks", [&](const std::string&) { ++calls; });
+        step.call("thanks", [&](const std::string&) { ++calls; }, {.keeps_keys = std::chrono::hours(6)});
       } catch (const std::exception&) {
         ++caught;
       }
@@ -259,7 +260,8 @@ TEST_F(OutsideCalls, ACommandWithoutAnEventTakesEffectOnce) {
 
 TEST_F(OutsideCalls, RequestsAndAnswersAreBoundedAndExpireAfterTheSaga) {
   service_.instead_of_pay = [](Step& step) {
-    static_cast<void>(step.call("receipt" + std::string(5000, 'x'), [](const std::string&) { return true; }));
+    static_cast<void>(step.call("receipt" + std::string(5000, 'x'), [](const std::string&) { return true; },
+                                {.keeps_keys = std::chrono::hours(6)}));
   };
   order();
   const auto stored = [&] {

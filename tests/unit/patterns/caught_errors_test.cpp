@@ -6,7 +6,8 @@ namespace {
 
 TEST_F(CallRules, AStepThatFailsOnAStoredAnswerNamesItsKey) {
   service.on_charge = [&](Step& step) {
-    if (step.call("pay", [&](const std::string&) { return ++runs; }) == 1) throw std::runtime_error("503");
+    if (step.call("pay", [&](const std::string&) { return ++runs; }, {.keeps_keys = std::chrono::hours(6)}) == 1)
+      throw std::runtime_error("503");
   };
   sell();
   pass(24h);
@@ -50,7 +51,9 @@ TEST_F(CallRules, ACompensationThatCommitsAPartOfItsRefundsListsTheRest) {
 TEST_F(CallRules, AnotherCallDoesNotHideAFailedRefund) {
   service.on_refund = [&](Step& step) {
     service.ask(step, "mail", "sorry");
-    EXPECT_THROW(step.call("refund", [](const std::string&) { throw Error(Disposition::retry, "429"); }), Error);
+    EXPECT_THROW(step.call("refund", [](const std::string&) { throw Error(Disposition::retry, "429"); },
+                           {.keeps_keys = std::chrono::hours(6)}),
+                 Error);
   };
   sell("lamp");
   ASSERT_EQ(listed().size(), 1U);
@@ -79,7 +82,8 @@ TEST_F(CallRules, AnUnknownChargeIsNotRepeatedPastItsCancellation) {
   service.on_charge = [&](Step& step) {
     EXPECT_THROW(charge(step, "x"), Unknown);
     faults.clear();
-    step.call("cancel", [&](const std::string& key) { cards.reverse(key, keys["charge x"].back()); });
+    step.call("cancel", [&](const std::string& key) { cards.reverse(key, keys["charge x"].back()); },
+              {.keeps_keys = std::chrono::hours(6)});
     charge(step, "x");
   };
   sell();

@@ -17,7 +17,8 @@ class FailingCallers : public OutsideCalls {
   /// A call that the provider does not accept while `problem_` is set.
   void send_receipt(Step& step) const {
     static_cast<void>(step.call(
-        "receipt", [&](const std::string&) { return problem_ ? throw Error(*problem_, "not accepted") : true; }));
+        "receipt", [&](const std::string&) { return problem_ ? throw Error(*problem_, "not accepted") : true; },
+        {.keeps_keys = std::chrono::hours(6)}));
   }
   /// A command that is refused abandons its calls.
   [[noreturn]] static void give_up() { throw Error(Disposition::park, "the hall is full"); }
@@ -190,7 +191,8 @@ TEST_F(FailingCallers, AResendThatIsNotAcceptedIsRepeatedUntilItsAbandonedCharge
   service_.after_confirm = [](Step&) { give_up(); };
   EXPECT_EQ(confirm(), 422);
   service_.after_confirm = [](Step& step) {
-    step.call("receipt", [](const std::string&) { throw Error(Disposition::retry, "429"); });
+    step.call("receipt", [](const std::string&) { throw Error(Disposition::retry, "429"); },
+              {.keeps_keys = std::chrono::hours(6)});
   };
   EXPECT_EQ(confirm(), 503);
   world_.advance(1h);

@@ -143,7 +143,8 @@ TEST_F(InterruptedCalls, AnOutageUsesUpNoAttemptsOfALaterFailure) {
   service_.instead_of_pay = [&](Step& step) {
     service_.ask(step, "charge", "ticket", 1900);
     static_cast<void>(step.call(
-        "receipt", [&](const std::string&) { return refusals-- > 0 ? throw Error(Disposition::retry, "429") : true; }));
+        "receipt", [&](const std::string&) { return refusals-- > 0 ? throw Error(Disposition::retry, "429") : true; },
+        {.keeps_keys = std::chrono::hours(6)}));
   };
   unanswered_ = "ticket";
   order();
@@ -200,7 +201,8 @@ TEST(AnsweredPivot, HoldsUpItsRivalButNotWhatTheNextStepOfItsMessageWaitsFor) {
     int charges = 0;
     gala::Asked ask(const gala::AskForTable&, Step&) override { return {}; }
     gala::Paid pay(const gala::Asked&, Step& step) override {
-      static_cast<void>(step.call("table", [&](const std::string&) { return ++charges; }));
+      static_cast<void>(
+          step.call("table", [&](const std::string&) { return ++charges; }, {.keeps_keys = std::chrono::hours(6)}));
       return {};
     }
     gala::Printed print(const gala::Asked&, Step&, const State& state) override {

@@ -148,9 +148,11 @@ struct Booker final : InTrial<quadrille::Participant> {
     }
     if (dice == 2 && !undoes) return "no" + number + " {}";
     const auto request = (undoes ? "refund " : "charge ") + account;
-    static_cast<void>(step.call(request, [&](const std::string& key) {
-      return trial.provider.charge(key, request, undoes ? -std::int64_t{cents} : cents);
-    }));
+    static_cast<void>(step.call(request,
+                                [&](const std::string& key) {
+                                  return trial.provider.charge(key, request, undoes ? -std::int64_t{cents} : cents);
+                                },
+                                {.keeps_keys = std::chrono::hours(6)}));
     if (dice == 3 && !trial.is_repaired) throw std::runtime_error("a fault after the call");
     step.give(request, cents);
     return undoes ? echo : "done" + number + " { booked: " + std::to_string(cents) + echo + " }";

@@ -77,7 +77,10 @@ class MemoryStage final : public Stage {
   }
   void fail_a_commit() override { world_->crash_before_next_commit(); }
   void retire(const std::string& participant) override { world_->stop(*instances_.at(participant).at(0).first, true); }
-  void write(Step& step, const std::string& path) override { static_cast<void>(step.add(resource_of(path), 1)); }
+  void write(Step& step, const std::string& path) override {
+    static_cast<void>(step.add(resource_of(path), 1));
+    step.keep_changes();
+  }
   std::int64_t rows(const std::string& participant, const std::string& path) override {
     return store(participant).begin()->quantities().find(resource_of(path)).value_or(Quantities::Quantity{}).total;
   }

@@ -121,7 +121,7 @@ TEST(FanOut, GathersAnyNumberOfItemsWithAKeyEach) {
   static std::set<std::string> keys;
   struct Calling : basket::Stock {
     basket::ReserveOutcome reserve(const basket::Requested& item, Step& step) override {
-      step.call("reserve", [](const std::string& key) { keys.insert(key); });
+      step.call("reserve", [](const std::string& key) { keys.insert(key); }, {.keeps_keys = std::chrono::hours(6)});
       return Stock::reserve(item, step);
     }
   };

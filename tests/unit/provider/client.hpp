@@ -17,7 +17,7 @@ using Act = std::function<void(Step&)>;
 struct ScriptedPayment : steps::Payment {
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
     act(step);
-    return quadrille::from<PaymentCharged>(order);
+    return quadrille::from<PaymentCharged, "charge_id">(order);
   }
   PaymentRefunded refund(const PaymentCharged&, Step&) override { return {}; }
 
@@ -53,7 +53,7 @@ class ProviderClient : public ::testing::Test {
   }
 
   MockProvider server;
-  Provider bank{"bank"};
+  Provider bank{"bank", {.keeps_keys = std::chrono::hours(6)}};
 };
 
 }  // namespace billed

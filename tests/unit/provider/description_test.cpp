@@ -22,6 +22,7 @@ using ::testing::StartsWith;
 class DescribedProvider : public ::testing::Test {
  protected:
   Provider& describe(ProviderOptions options, const std::string& token = {}) {
+    if (!options.keeps_keys) options.keeps_keys = std::chrono::hours(6);
     bank = std::make_unique<Provider>("bank", std::move(options));
     bank->connect_to(server.url(), token);
     payment.charging = [this](const OrderPlaced& order, Step& step) -> ChargeResult {

@@ -132,7 +132,7 @@ TEST(FakedLookUp, FollowsTheLedger) {
   fake.deletes("/users/{}").finds("/search", "/users", R"({"data":[{}]})");
   fake.charges("/charges", {.success = R"({"status":"paid"})", .pending = R"({"status":"open"})"});
   EXPECT_THROW(fake.finds("/search", "/users", "[]"), std::runtime_error);
-  const quadrille::Provider api("api");
+  const quadrille::Provider api("api", {.keeps_keys = std::chrono::hours(6)});
   const auto act = [&](quadrille::Step& step) {
     for (const auto* name : {"ada", "eve"}) api.post(step, "/users", {{"username", name}});
     EXPECT_EQ(api.get(step, "/users").json().size(), 2U);

@@ -40,7 +40,7 @@ struct RefundsNothing : Payment {
 };
 struct IgnoresTheDecline : Payment {
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
-    auto charged = quadrille::from<PaymentCharged>(order);
+    auto charged = quadrille::from<PaymentCharged, "charge_id">(order);
     charged.set_charge_id(bank.post(step, "/charges", {{"amount", order.cents()}}).text("id"));
     return charged;
   }
@@ -58,7 +58,7 @@ TEST(FakedProvider, TheExplorerFindsAStepsMistakes) {
 
 TEST(FakedProvider, OtherPathsAndMembersAreDeclared) {
   FakeProvider fake;
-  const Provider bank("bank");
+  const Provider bank("bank", {.keeps_keys = std::chrono::hours(6)});
   const Act pay = [&](Step& step) {
     const auto payment = bank.post_form(step, "/payments", {{"sum", {{"value", "250"}}}});
     EXPECT_EQ(payment.text("state"), "paid");
@@ -81,7 +81,7 @@ TEST(FakedProvider, OtherPathsAndMembersAreDeclared) {
 
 TEST(FakedProvider, AnswersOnAnotherThreadOnlyWhatItServes) {
   FakeProvider fake;
-  Provider bank("bank");
+  Provider bank("bank", {.keeps_keys = std::chrono::hours(6)});
   const auto charge_elsewhere = [&] {
     std::jthread([&] { result_of([&](Step& step) { bank.post(step, "/charges", {{"amount", 5}}); }); }).join();
   };

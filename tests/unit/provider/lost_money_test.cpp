@@ -31,8 +31,10 @@ class LostMoney : public ::testing::Test {
   static void miss_a_coupon(Step& step) { EXPECT_FALSE(step.take("coupons", 1)); }
 
   FakeProvider fake;
-  const Provider plain{"plain"};
-  const Provider judged{"judged", {.judge = [](const auto&) { return quadrille::ProviderVerdict::by_status; }}};
+  const Provider plain{"plain", {.keeps_keys = std::chrono::hours(6)}};
+  const Provider judged{"judged", {.keeps_keys = std::chrono::hours(6), .judge = [](const auto&) {
+                                     return quadrille::ProviderVerdict::by_status;
+                                   }}};
   WrittenPayment payment;
   BilledShop shop{payment};
   int orders = 0;
@@ -46,7 +48,9 @@ TEST_F(LostMoney, ARefusalAfterAJudgedSuccessIsListed) {
 
 TEST_F(LostMoney, ARefusalThatTheDatabaseCausesAfterAnyCallIsListed) {
   EXPECT_EQ(listed_after_refusal([&](Step& step) { charge_at(plain, step), miss_a_coupon(step); }), 1U);
-  EXPECT_EQ(listed_after_refusal([&](Step& step) { step.call("charge", [](const auto&) {}), miss_a_coupon(step); }),
+  EXPECT_EQ(listed_after_refusal([&](Step& step) {
+              step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)}), miss_a_coupon(step);
+            }),
             1U);
 }
 
@@ -60,7 +64,8 @@ TEST_F(LostMoney, AMailHidesNoCharge) {
 }
 
 TEST_F(LostMoney, ARefundThatAwaitsOneStatusIsStuckAfterAnotherDecline) {
-  const Provider strict("strict", {.judge = [](const auto&) { return quadrille::ProviderVerdict::declined; }});
+  const Provider strict("strict", {.keeps_keys = std::chrono::hours(6),
+                                   .judge = [](const auto&) { return quadrille::ProviderVerdict::declined; }});
   payment.charging = [](const OrderPlaced& order, Step&) { return charged_as(order); };
   payment.refunding = [&](const PaymentCharged&, Step& step) {
     static_cast<void>(strict.post(step, "/refunds", {}, {.declines = std::set{404}}).is_declined());
@@ -91,13 +96,11 @@ TEST_F(LostMoney, ARefusalAfterTwoChargesListsBoth) {
 TEST_F(LostMoney, OrdinaryRefusalsListNothing) {
   fake.sends("/customers");
   EXPECT_EQ(
-      listed_after_refusal([&](Step& step) { step.call("charge", [](const auto&) { return std::string("no"); }); }),
+      listed_after_refusal([&](Step& step) {
+        EXPECT_FALSE(step.call("charge", [](const auto&) { return false; }, {.keeps_keys = std::chrono::hours(6)}));
+        miss_a_coupon(step);
+      }),
       0U);
-  EXPECT_EQ(listed_after_refusal([&](Step& step) {
-              EXPECT_FALSE(step.call("charge", [](const auto&) { return false; }));
-              miss_a_coupon(step);
-            }),
-            0U);
   EXPECT_EQ(listed_after_refusal([&](Step& step) {
               const auto id = charge_at(judged, step);
               miss_a_coupon(step);
@@ -114,11 +117,23 @@ TEST_F(LostMoney, OrdinaryRefusalsListNothing) {
             0U);
   fake.inject([](const auto&, const auto&) { return FakeProvider::Fault::decline; });
   EXPECT_EQ(listed_after_refusal([&](Step& step) {
-              plain.post(step, "/customers");
               EXPECT_EQ(charge_at(plain, step), "");
               miss_a_coupon(step);
             }),
             0U);
+}
+
+TEST_F(LostMoney, ARefusalListsEachAnsweredCallThatIsNoDecline) {
+  fake.sends("/customers");
+  EXPECT_EQ(
+      listed_after_refusal([&](Step& step) { step.call("charge", [](const auto&) { return std::string("held"); }); }),
+      1U);
+  fake.inject([](const auto&, const auto&) { return FakeProvider::Fault::decline; });
+  EXPECT_EQ(listed_after_refusal([&](Step& step) {
+              plain.post(step, "/customers");
+              EXPECT_EQ(charge_at(plain, step), "");
+            }),
+            1U);
 }
 
 TEST_F(LostMoney, AChargeWithoutAnEventStopsItsCompensationUntilItIsDismissed) {

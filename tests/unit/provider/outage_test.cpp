@@ -13,11 +13,13 @@ class ProviderOutage : public ::testing::Test {
  protected:
   ProviderOutage() {
     payment.charging = [this](const OrderPlaced& order, Step& step) {
-      step.call("bank", "charge " + order.order_id(), [&](const std::string&) {
-        sent_at.push_back(shop.world.clock().now());
-        if (is_away || order.order_id().starts_with("bad"))
-          throw quadrille::Error(quadrille::Disposition::retry, "no connection");
-      });
+      step.call("bank", "charge " + order.order_id(),
+                [&](const std::string&) {
+                  sent_at.push_back(shop.world.clock().now());
+                  if (is_away || order.order_id().starts_with("bad"))
+                    throw quadrille::Error(quadrille::Disposition::retry, "no connection");
+                },
+                {.keeps_keys = std::chrono::hours(6)});
       return charged_as(order);
     };
   }
@@ -106,11 +108,13 @@ TEST_F(ProviderOutage, CallsThatAlwaysFailStaySuspectsAfterAnAnswer) {
 
 TEST_F(ProviderOutage, AReadWithinACallSharesItsProbe) {
   payment.charging = [this](const OrderPlaced& order, Step& step) {
-    step.call("bank", "charge", [&](const std::string&) {
-      step.read("bank", "rate", [&] {
-        if (is_away) throw quadrille::Error(quadrille::Disposition::retry, "no connection");
-      });
-    });
+    step.call("bank", "charge",
+              [&](const std::string&) {
+                step.read("bank", "rate", [&] {
+                  if (is_away) throw quadrille::Error(quadrille::Disposition::retry, "no connection");
+                });
+              },
+              {.keeps_keys = std::chrono::hours(6)});
     return charged_as(order);
   };
   for (const auto* id : {"1", "2", "3", "4"}) shop.place(id);
@@ -143,7 +147,7 @@ class CaughtOutage : public ::testing::Test {
   }
 
   MockProvider server;
-  Provider mail{"mail"};
+  Provider mail{"mail", {.keeps_keys = std::chrono::hours(6)}};
   WrittenPayment payment;
   BilledShop shop{payment};
   int placed = 0;

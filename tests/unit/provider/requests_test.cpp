@@ -41,7 +41,10 @@ TEST_F(ProviderClient, PostsJsonWithItsKeyAndToken) {
 }
 
 TEST_F(ProviderClient, OptionsNameTheHeaders) {
-  Provider other("other", {.key_header = "PayPal-Request-Id", .token_scheme = "Basic", .headers = {{"Version", "2"}}});
+  Provider other("other", {.keeps_keys = std::chrono::hours(6),
+                           .key_header = "PayPal-Request-Id",
+                           .token_scheme = "Basic",
+                           .headers = {{"Version", "2"}}});
   other.connect_to(server.url() + "/v1/", "user:password");
   result_of([&](Step& step) { other.post(step, "/x", {}, {.method = "DELETE", .headers = {{"Account", "a b"}}}); });
   const auto request = server.requests().at(0);
@@ -106,7 +109,7 @@ TEST_F(ProviderClient, ThreadsShareItsConnections) {
 }
 
 TEST_F(ProviderClient, ATestReachesNoServerUnlessItConnects) {
-  const Provider unconnected("mail", {.url = server.url()});
+  const Provider unconnected("mail", {.keeps_keys = std::chrono::hours(6), .url = server.url()});
   const Act send = [&](Step& step) { unconnected.post(step, "/charges", {{"amount", 1}}); };
   EXPECT_THAT(result_of(send), AllOf(StartsWith("park"), HasSubstr("FakeProvider")));
   const quadrille::testing::FakeProvider fake;
@@ -137,7 +140,7 @@ class ConfiguredProvider : public ::testing::Test {
   }
 
   const quadrille::embedded::TemporaryFolder folder;
-  Provider bank{"bank"};
+  Provider bank{"bank", {.keeps_keys = std::chrono::hours(6)}};
 };
 
 TEST_F(ConfiguredProvider, AWrongAddressStopsTheStart) {

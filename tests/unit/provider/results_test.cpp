@@ -56,18 +56,16 @@ TEST_F(ProviderClient, AConflictAfterALostAnswerIsNoDecline) {
   EXPECT_EQ(system.advance(1min).count<PaymentCharged>(), 1);
 }
 
-TEST_F(ProviderClient, WithoutKeysSendsOnlyForAStepThatDeclaresItsResends) {
+TEST_F(ProviderClient, SaysHowLongItKeepsKeysUnlessItGetsNone) {
+  EXPECT_THAT([] { Provider("silent"); }, ::testing::ThrowsMessage<quadrille::Error>(HasSubstr("{.keeps_keys = ")));
   Provider mail("mail", {.key_header = ""});
   mail.connect_to(server.url());
   server.answer_with(MockProvider::reply(200));
-  EXPECT_THAT(result_of([&](Step& step) { mail.post(step, "/mails"); }),
-              AllOf(StartsWith("park|"), HasSubstr("resend_within")));
-  EXPECT_EQ(server.connections(), 0U);
-  EXPECT_EQ(result_of([&](Step& step) { mail.post(step, "/mails/1", {}, {.method = "PUT"}); }), "done");
+  EXPECT_EQ(result_of([&](Step& step) { mail.post(step, "/mails"); }), "done");
 }
 
 TEST_F(ProviderClient, RecordsNoFormOfABasicLogin) {
-  Provider basic("basic", {.token_scheme = "Basic"});
+  Provider basic("basic", {.keeps_keys = std::chrono::hours(6), .token_scheme = "Basic"});
   basic.connect_to(server.url(), "sk/test_0123456789:");
   server.answer_with([](const MockProvider::Request& request) {
     return MockProvider::reply(200, R"({"by":"sk\/test_0123456789 )" + request.header("authorization") + "\"}");
@@ -102,7 +100,7 @@ TEST_F(ProviderClient, ASuccessThatCannotBeReadIsUnknown) {
 }
 
 TEST_F(ProviderClient, ATextIsAnAnswerIfTheOptionsSaySo) {
-  Provider mail("mail", {.requires_json = false});
+  Provider mail("mail", {.keeps_keys = std::chrono::hours(6), .requires_json = false});
   mail.connect_to(server.url());
   for (const std::string body : {"ok", "declined", "missing x", "success y"}) {
     server.answer_with(MockProvider::reply(200, body));

@@ -69,7 +69,7 @@ struct WrittenPayment : steps::Payment {
 };
 
 inline PaymentCharged charged_as(const OrderPlaced& order, const std::string& id = {}) {
-  auto charged = quadrille::from<PaymentCharged>(order);
+  auto charged = quadrille::from<PaymentCharged, "charge_id">(order);
   charged.set_charge_id(id);
   return charged;
 }

@@ -18,7 +18,7 @@ struct Shipping : steps::Shipping {
 };
 
 inline PaymentPending pending_as(const OrderPlaced& order, const std::string& id) {
-  auto pending = from<PaymentPending>(order);
+  auto pending = from<PaymentPending, "charge_id">(order);
   pending.set_charge_id(id);
   return pending;
 }
@@ -30,7 +30,8 @@ struct Stripe : steps::Payment {
     const bool has_failed = status == "failed" || status == "canceled" || status == "requires_payment_method";
     return has_failed && !response.path.ends_with("/cancel") ? Verdict::declined : Verdict::by_status;
   }
-  quadrille::Provider bank{"bank", {.judge = judge, .retry_header = "Stripe-Should-Retry"}};
+  quadrille::Provider bank{
+      "bank", {.keeps_keys = std::chrono::hours(24), .judge = judge, .retry_header = "Stripe-Should-Retry"}};
 
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
     const auto payment = bank.post_form(step, "/v1/payment_intents",
@@ -66,7 +67,8 @@ struct Adyen : steps::Payment {
     if (result == "Refused" || result == "Error" || result == "Cancelled") return Verdict::declined;
     return response.text("errorCode") == "704" ? Verdict::unknown : Verdict::by_status;
   }
-  quadrille::Provider bank{"bank", {.token_header = "X-API-Key", .token_scheme = "", .judge = judge}};
+  quadrille::Provider bank{
+      "bank", {.keeps_keys = std::chrono::hours(24), .token_header = "X-API-Key", .token_scheme = "", .judge = judge}};
 
   static nlohmann::json request_for(const auto& order) {
     return {{"merchantAccount", "shop"},
@@ -106,7 +108,10 @@ struct PayPal : steps::Payment {
     return response.text("status") == "PAYER_ACTION_REQUIRED" ? Verdict::declined : Verdict::by_status;
   }
   quadrille::Provider bank{"bank",
-                           {.key_header = "PayPal-Request-Id", .judge = judge, .oauth = {{"/v1/oauth2/token"}}}};
+                           {.keeps_keys = std::chrono::hours(6),
+                            .key_header = "PayPal-Request-Id",
+                            .judge = judge,
+                            .oauth = {{"/v1/oauth2/token"}}}};
 
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
     const auto euros = std::to_string(order.cents() / 100) + "." + std::to_string(100 + order.cents() % 100).substr(1);
@@ -141,7 +146,9 @@ struct Square : steps::Payment {
     const bool has_failed = status == "FAILED" || status == "REJECTED" || status == "CANCELED";
     return has_failed && !response.path.ends_with("/cancel") ? Verdict::declined : Verdict::by_status;
   }
-  quadrille::Provider bank{"bank", {.key_header = "", .judge = judge, .key_member = "idempotency_key"}};
+  quadrille::Provider bank{
+      "bank",
+      {.keeps_keys = std::chrono::hours(24), .key_header = "", .judge = judge, .key_member = "idempotency_key"}};
 
   static nlohmann::json money(std::uint32_t cents) { return {{"amount", cents}, {"currency", "EUR"}}; }
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
@@ -179,7 +186,7 @@ struct Mailgun : steps::Payment {
                    {{"from", "shop@shop.example"},
                     {"to", nlohmann::json::array({order.account() + "@shop.example", "archive@shop.example"})},
                     {"subject", order.order_id()}});
-    return from<PaymentCharged>(order);
+    return from<PaymentCharged, "charge_id">(order);
   }
   FinishChargeResult finish_charge(const PaymentNotice&, Step& step) override { return step.already_recorded(); }
   PaymentRefunded refund(const PaymentCharged& charged, Step&) override { return from<PaymentRefunded>(charged); }

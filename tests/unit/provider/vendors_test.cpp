@@ -147,7 +147,8 @@ TEST(VendorForms, ACancelledPaymentIsADeclineExceptForItsWithdrawal) {
 }
 
 /// The step of the guide at Adyen's paths, with these options.
-auto adyen_with(const quadrille::ProviderOptions& options) {
+auto adyen_with(quadrille::ProviderOptions options) {
+  options.keeps_keys = std::chrono::days(7);
   return [options] {
     const auto bank = std::make_shared<Provider>("bank", options);
     auto payment = std::make_unique<WrittenPayment>();
@@ -174,7 +175,7 @@ TEST(VendorForms, AWrongDescriptionFailsTheExplorer) {
 TEST(VendorForms, TheNewIdCanBeInAHeader) {
   FakeProvider fake;
   fake.charges("/charges", {.headers = {{"Location", "/charges/{}"}}});
-  const Provider bank("bank", {.response_headers = {"location"}});
+  const Provider bank("bank", {.keeps_keys = std::chrono::hours(6), .response_headers = {"location"}});
   EXPECT_EQ(result_of([&](Step& step) {
               EXPECT_EQ(bank.post(step, "/charges", {{"amount", 5}}).header("Location"), "/charges/ch_1");
             }),
@@ -184,7 +185,8 @@ TEST(VendorForms, TheNewIdCanBeInAHeader) {
 TEST(FakedHold, AMissingCaptureOrVoidIsReported) {
   const auto explored = [](bool captures, const std::string& undoing, const std::string& item) {
     const auto payment = [&] {
-      const auto bank = std::make_shared<Provider>("bank");
+      const auto bank =
+          std::make_shared<Provider>("bank", quadrille::ProviderOptions{.keeps_keys = std::chrono::hours(6)});
       auto written = std::make_unique<WrittenPayment>();
       written->charging = [=](const OrderPlaced& order, Step& step) -> ChargeResult {
         const auto hold = bank->post(step, "/holds", {{"amount", "3.05"}});
@@ -211,7 +213,7 @@ TEST(FakedHold, AMissingCaptureOrVoidIsReported) {
 
 TEST(FakedProvider, CountsDecimalAmountsPartialRefundsAndOtherResources) {
   FakeProvider fake;
-  const Provider bank("bank");
+  const Provider bank("bank", {.keeps_keys = std::chrono::hours(6)});
   fake.refunds("/refunds", {.partial = true}).creates("PUT /records/{}").deletes("DELETE /records/{}");
   const auto refund = [&](Step& step, const char* amount) {
     bank.post(step, "/refunds", {{"charge", "ch_1"}, {"amount", amount}});

@@ -258,7 +258,8 @@ TEST_F(RerunEffects, AProvidersResponseIsJudgedAgain) {
   using quadrille::ProviderVerdict;
   auto verdict = ProviderVerdict::by_status;
   quadrille::testing::FakeProvider fake;
-  const quadrille::Provider post("post", {.judge = [&](const quadrille::ProviderResponse&) { return verdict; }});
+  const quadrille::Provider post("post", {.keeps_keys = std::chrono::hours(6),
+                                          .judge = [&](const quadrille::ProviderResponse&) { return verdict; }});
   shipping_.on_ship = {[&](Step& step) { return !post.post(step, "/labels", {{"n", 1}}).is_declined(); }};
   const std::string judged = R"( | ~ outside(post POST /labels {"n":1}) is now judged as )";
   fake.sends("/labels").responds("/labels", {.status = 200, .body = "{}"});

@@ -71,7 +71,7 @@ TEST_F(IncompleteCase, DoesNotCountEffectsBeyondATruncatedRecordAsNew) {
   record_of(one, "Ship").mutable_effect()->RemoveLast();
   record_of(one, "Ship").set_truncated(true);
   EXPECT_EQ(ship(one), "Ship same: Refused -> Refused" + limit);
-  shipping_.on_ship = {give(2), refusal};
+  shipping_.on_ship = {give(2), [](Step& step) { return step.keep_changes(), true; }, refusal};
   EXPECT_EQ(ship(one), "Ship different: Refused -> Refused | - add(stock, 1) | + add(stock, 2)" + limit);
 }
 

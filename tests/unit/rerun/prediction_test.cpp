@@ -47,7 +47,8 @@ struct TabledPayment : steps::Payment {
 
   ChargeResult charge(const Placed& order, Step& step) override {
     before_charge();
-    const auto card = step.call("charge", [&](const std::string&) { return order.card(); });
+    const auto card =
+        step.call("charge", [&](const std::string&) { return order.card(); }, {.keeps_keys = std::chrono::hours(6)});
     const auto decision = decisions->charge.at(card);
     throw_if_decided(decision);
     if (decision == Decision::refuses) return step.refuse<Declined>("declined");

@@ -222,7 +222,7 @@ class OtherCarrier final : public shop::shipping::v1::steps::ShippingWith<shop::
     outcome.mutable_booked()->set_tracking_code(step.call("book a parcel", [this](const std::string&) {
       ++calls;
       return std::string("another");
-    }));
+    }, {.keeps_keys = std::chrono::hours(6)}));
     return outcome;
   }
   int calls = 0;
@@ -255,7 +255,7 @@ class Curious : public shop::payment::v1::steps::PaymentWith<shop::payment::Paym
   }
   shop::payment::v1::CaptureOutcome capture(const shop::inventory::v1::StockReserved&, Step& step,
                                             const shop::payment::Payment&) override {
-    step.call("capture", [](const std::string&) {});
+    step.call("capture", [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
     return {};
   }
 };

@@ -121,10 +121,12 @@ struct Payment : bazaar::scripted::ScriptedPayment {
     return ScriptedPayment::charge(order, step);
   }
   void withdraw_charge(const bazaar::Pending&, Step& step) override {
-    step.call("void", [](const std::string&) {
-      if (failing_withdrawals > 0 && failing_withdrawals-- > 0)
-        throw quadrille::Error(quadrille::Disposition::retry, "busy");
-    });
+    step.call("void",
+              [](const std::string&) {
+                if (failing_withdrawals > 0 && failing_withdrawals-- > 0)
+                  throw quadrille::Error(quadrille::Disposition::retry, "busy");
+              },
+              {.keeps_keys = std::chrono::hours(6)});
   }
 
   inline static int failing_withdrawals = 0;

@@ -134,7 +134,8 @@ TEST(StoryReruns, LeaveOutATimerThatItsArmingStepNowCancels) {
   };
   using ::testing::StartsWith;
   EXPECT_THAT(ending_if([](Step& step) { step.cancel_timer("Resume"); }), StartsWith("CANCELLED -> RUNNING"));
-  EXPECT_THAT(ending_if([](Step& step) { step.give("pauses", 1); }), StartsWith("CANCELLED as before"));
+  EXPECT_THAT(ending_if([](Step& step) { step.give("pauses", 1), step.keep_changes(); }),
+              StartsWith("CANCELLED as before"));
 }
 
 TEST(StoryReruns, CannotTellTheEndingIfATimerIsDueAtAnotherTime) {
@@ -210,6 +211,7 @@ TEST(StoryReruns, TryASilentStepAtEachVersionAndKeepOnlyTheTrialThatFits) {
     int trials = 0;
     const auto report = story.run("quotes", one, [&](const std::string& name, const Message&, Step& step) {
       if (name == "FindHotel") step.give("trials", ++trials);
+      step.keep_changes();
       return name != "FindHotel" || trials != silent_trial;
     });
     std::string text;

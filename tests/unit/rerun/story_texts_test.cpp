@@ -183,7 +183,7 @@ TEST(StoryTexts, BecomeTestsOfEachParticipant) {
 TEST(StoryTexts, CountTheSagasInWhichEachParticipantDiffers) {
   const auto& sold = named("sold");
   const Tamper changed = [](const std::string& name, const Message&, Step& step) {
-    if (name == "Charge") step.give("fees", 1);
+    if (name == "Charge") step.give("fees", 1), step.keep_changes();
     if (name == "Refund") static_cast<void>(step.read("rate", [] { return 1; }));
     if (name == "RequestCancel") throw std::runtime_error("broken");
     return name != "Complete";

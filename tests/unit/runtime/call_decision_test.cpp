@@ -26,7 +26,7 @@ class CallDecisions : public ::testing::Test {
     return call;
   }
   [[nodiscard]] CallDecision decide(const std::string& request, std::chrono::hours later = {}) const {
-    return decide_call(journal, {.request = request, .now = sent + later});
+    return decide_call(journal, {.request = request, .now = sent + later, .resend_within = std::chrono::hours(5)});
   }
 
   const TimePoint sent = TimePoint{} + std::chrono::days(1);

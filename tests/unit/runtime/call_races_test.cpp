@@ -10,10 +10,12 @@ class CallRaces : public RaceBench {
  protected:
   CallRaces() {
     payment_.effects = [this](Step& step) {
-      step.call("request", [this](const std::string& key) {
-        EXPECT_TRUE(has_attempt("a"));
-        sent_.push_back(key);
-      });
+      step.call("request",
+                [this](const std::string& key) {
+                  EXPECT_TRUE(has_attempt("a"));
+                  sent_.push_back(key);
+                },
+                {.keeps_keys = std::chrono::hours(6)});
     };
   }
   /// Stores the call of Authorize, as another run does.
@@ -83,10 +85,12 @@ TEST_F(CallRaces, AnInterruptedCallThatAnotherRunHasEndedIsNotResent) {
 
 TEST_F(CallRaces, ASlowCallStaysOpenAlthoughItsOwnTransactionHasClaimedItsMessage) {
   payment_.effects = [this](Step& step) {
-    step.call("request", [this](const std::string&) {
-      virtual_clock_.sleep(1min);
-      throw Unknown("request");
-    });
+    step.call("request",
+              [this](const std::string&) {
+                virtual_clock_.sleep(1min);
+                throw Unknown("request");
+              },
+              {.keeps_keys = std::chrono::hours(6)});
   };
   start();
   run({delivery(order_)});
@@ -95,7 +99,7 @@ TEST_F(CallRaces, ASlowCallStaysOpenAlthoughItsOwnTransactionHasClaimedItsMessag
 
 TEST_F(CallRaces, ACallWithinACallIsNotSent) {
   payment_.effects = [inner = payment_.effects](Step& step) {
-    step.call("outer", [&](const std::string&) { inner(step); });
+    step.call("outer", [&](const std::string&) { inner(step); }, {.keeps_keys = std::chrono::hours(6)});
   };
   start();
   expect_run_without_call();

@@ -29,8 +29,9 @@ class Reruns : public EngineBench {
     store_.script = {};
     kiosk_.on_charge = [&](Step& step) {
       const auto cents = step.sql(lookup, Texts{"ada"}).at(0).at(0).value_or("");
-      step.call("charge", [](const auto&) {});
-      if (cents == "5" || calls_again) step.call("tax on " + cents, [](const auto&) {});
+      step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
+      if (cents == "5" || calls_again)
+        step.call("tax on " + cents, [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
       store_.change();
       step.sql(update, Texts{"ada"});
       return rest(step, cents == "5");
@@ -104,7 +105,7 @@ TEST_F(Reruns, AStepThatComesToACallWithTheTurnOfATableRunsAgainWithANarrowOne) 
   kiosk_.on_charge = [](Step& step) {
     step.sql(lookup, {});
     step.sql(insert, {});
-    return step.call("charge", [](const auto&) { return true; });
+    return step.call("charge", [](const auto&) { return true; }, {.keeps_keys = std::chrono::hours(6)});
   };
   run({delivery(opened("a"))});
   EXPECT_EQ(store_.take_trace(), "alone narrow select insert! end");
@@ -112,8 +113,9 @@ TEST_F(Reruns, AStepThatComesToACallWithTheTurnOfATableRunsAgainWithANarrowOne) 
 }
 
 TEST_F(Reruns, AfterAChangedRowACallMayBeLeftOutButNeitherChangedNorReversed) {
-  const auto left_out = charge_with_changed_row(
-      "a", false, [](Step& step, bool) { return step.call("receipt", [](const auto&) { return true; }); });
+  const auto left_out = charge_with_changed_row("a", false, [](Step& step, bool) {
+    return step.call("receipt", [](const auto&) { return true; }, {.keeps_keys = std::chrono::hours(6)});
+  });
   EXPECT_EQ(left_out->calls.discarded.value_or(runtime::DiscardedRuns()).next_requests,
             std::set<std::string>{"receipt"});
   EXPECT_EQ(recorded(), Texts{"Charged"});

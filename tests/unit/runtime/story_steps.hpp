@@ -72,14 +72,18 @@ struct Script {
       return word;
     };
     const auto seconds = [&] { return std::chrono::seconds(std::stoi(word)); };
-    if (verb == "call") step.call(what, send);
-    if (verb == "bank") step.call("bank", what, send);
-    if (verb == "decline") step.call(what, [&](const std::string& key) { return !send(key).empty(); });
-    if (verb == "void") step.call(what, [&](const std::string& key) { static_cast<void>(send(key)); });
+    if (verb == "call") step.call(what, send, {.keeps_keys = std::chrono::hours(6)});
+    if (verb == "bank") step.call("bank", what, send, {.keeps_keys = std::chrono::hours(6)});
+    if (verb == "decline")
+      step.call(what, [&](const std::string& key) { return !send(key).empty(); },
+                {.keeps_keys = std::chrono::hours(6)});
+    if (verb == "void")
+      step.call(what, [&](const std::string& key) { static_cast<void>(send(key)); },
+                {.keeps_keys = std::chrono::hours(6)});
     if (verb == "once") step.call_once(what, send);
     if (verb == "read") static_cast<void>(step.read(what, [&] { return send(""); }));
     if (verb == "try") try {
-        step.call(what, send);
+        step.call(what, send, {.keeps_keys = std::chrono::hours(6)});
       } catch (const Error& error) {
         step.log().info(std::string("caught ") + error.what());
       }
@@ -88,6 +92,8 @@ struct Script {
     if (verb == "give") step.give("stock", std::stoi(what));
     if (verb == "take") static_cast<void>(step.take("stock", std::stoi(what)));
     if (verb == "add") static_cast<void>(step.add("stock", std::stoi(what)));
+    if (verb == "keep") step.keep_changes();
+    if (verb == "undo") step.undo_changes();
     if (verb == "hold") static_cast<void>(step.hold("stock", std::stoi(what)));
     if (verb == "release") step.release("stock");
     if (verb == "settle") step.settle("stock");

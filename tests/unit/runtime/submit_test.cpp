@@ -63,9 +63,11 @@ TEST_F(Submits, RunOncePerKeyAndNeverBesideOtherWorkOnTheirAggregate) {
 
 TEST_F(Submits, TheirCallsAreListedIfTheirStepFailsOrTheirCallerRollsBack) {
   kiosk_.on_open = [](Step& step) {
-    step.call(step.key(), [&](const auto&) {
-      if (step.key() == "unanswered") throw Unknown("the call");
-    });
+    step.call(step.key(),
+              [&](const auto&) {
+                if (step.key() == "unanswered") throw Unknown("the call");
+              },
+              {.keeps_keys = std::chrono::hours(6)});
     if (step.key() == "failed") throw Error(Disposition::park, "no such item");
   };
   EXPECT_EQ(submit(apart_, "committed", "1"), 201);
@@ -83,6 +85,7 @@ TEST_F(Submits, TheirCallsAreListedIfTheirStepFailsOrTheirCallerRollsBack) {
 TEST_F(Submits, TheRecordOfACommandHasRoomFor64KiBAndGivesItsBodyHalfOfThat) {
   kiosk_.on_open = [](Step& step) {
     for (int i = 0; i < 70; ++i) step.give(std::string(1'000, 'r'), 1);
+    step.keep_changes();
   };
   // The body has 7 bytes besides its item, and an effect takes a little less than 1 KiB.
   for (const auto& [item, body, effects] : {std::tuple(32'761U, 32'768U, 32), std::tuple(32'762U, 0U, 64)}) {

@@ -19,15 +19,17 @@ struct CardPayment : steps::Payment {
 
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
     const auto request = "charge " + std::to_string(order.cents()) + " for order " + order.order_id();
-    const auto id = step.call(request, [&](const auto& key) { return provider.charge(key, request, order.cents()); });
+    const auto id = step.call(request, [&](const auto& key) { return provider.charge(key, request, order.cents()); },
+                              {.keeps_keys = std::chrono::hours(6)});
     if (id.empty()) return step.refuse<PaymentDeclined>("card declined");
-    auto charged = quadrille::from<PaymentCharged>(order);
+    auto charged = quadrille::from<PaymentCharged, "charge_id">(order);
     charged.set_charge_id(id);
     return charged;
   }
 
   PaymentRefunded refund(const PaymentCharged& charged, Step& step, const ShipmentRefused& refused) override {
-    step.call("refund " + charged.charge_id(), [&](const auto& key) { provider.refund(key, charged.charge_id()); });
+    step.call("refund " + charged.charge_id(), [&](const auto& key) { provider.refund(key, charged.charge_id()); },
+              {.keeps_keys = std::chrono::hours(6)});
     return quadrille::from<PaymentRefunded>(charged, refused);
   }
 };

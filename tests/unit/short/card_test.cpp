@@ -35,13 +35,15 @@ TEST(Card, IsChargedOnceAndRefundedUnderEveryPairOfFaults) { expect_one_charge_a
 /// Its charge is parked after the provider has answered, until `is_broken` is cleared.
 struct BrokenCharge : steps::Payment {
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
-    auto charged = quadrille::from<PaymentCharged>(order);
-    charged.set_charge_id(step.call("charge", [&](const auto& key) { return fake.create_charge(key, "1", 300); }));
+    auto charged = quadrille::from<PaymentCharged, "charge_id">(order);
+    charged.set_charge_id(step.call("charge", [&](const auto& key) { return fake.create_charge(key, "1", 300); },
+                                    {.keeps_keys = std::chrono::hours(6)}));
     if (is_broken) throw quadrille::Error(quadrille::Disposition::park, "the table is missing");
     return charged;
   }
   PaymentRefunded send_back(const PaymentCharged& charged, Step& step) {
-    step.call("refund", [&](const auto& key) { fake.refund(key, charged.charge_id()); });
+    step.call("refund", [&](const auto& key) { fake.refund(key, charged.charge_id()); },
+              {.keeps_keys = std::chrono::hours(6)});
     return quadrille::from<PaymentRefunded>(charged);
   }
 

@@ -107,7 +107,7 @@ TEST(Explorer, AlsoRunsStepsAsIfTheyHadProvedQuick) {
   struct Till : Payment {
     ChargeResult charge(const OrderPlaced& order, Step& step) override {
       if (++starts == 2 && !has_called) ++restarts;
-      step.call("look up", [this](const std::string&) { has_called = true; });
+      step.call("look up", [this](const std::string&) { has_called = true; }, {.keeps_keys = std::chrono::hours(6)});
       return Payment::charge(order, step);
     }
     int starts = 0;
@@ -117,24 +117,10 @@ TEST(Explorer, AlsoRunsStepsAsIfTheyHadProvedQuick) {
   EXPECT_GT(restarts, 0);
 }
 
-TEST(Explorer, NamesTheFieldsThatNoRunHasFilled) {
-  const auto complaint_about = [](const std::string& fields,
-                                  const std::set<std::string>& may_stay_empty) -> std::string {
-    const auto story = [&](Choreography& system) {
-      system.add<Order>().add<Payment>().add<Shipping>();
-      system.resource("payment", "balance/ada", 500).resource("shipping", "stock/book", 5);
-      system.when(message<PlaceOrder>("order_id: '1' account: 'ada' item: 'book' " + fields));
-    };
-    try {
-      explore_saga(story, {.depth = 1, .requires_filled_fields = true, .may_stay_empty = may_stay_empty});
-      return {};
-    } catch (const std::runtime_error& error) {
-      return error.what();
-    }
-  };
-  EXPECT_EQ(complaint_about("cents: 349", {}), "");
-  EXPECT_THAT(complaint_about("", {"PaymentRefunded.cents"}),
-              HasSubstr("a value:\n  OrderPlaced.cents\n  PaymentCharged.cents\nquadrille::from"));
+TEST(Explorer, FailsAStoryThatRecordsNothing) {
+  const auto adds_only = [](Choreography& system) { system.add<Order>().add<Payment>().add<Shipping>(); };
+  EXPECT_THAT([&] { explore_saga(adds_only); },
+              ::testing::ThrowsMessage<std::runtime_error>(HasSubstr("the story records no event")));
 }
 
 TEST(Explorer, NamesTheCauseOfAFailedCommand) {

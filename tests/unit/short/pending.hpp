@@ -37,7 +37,7 @@ struct Payment : steps::Payment {
   }
 
   void send(Step& step, const std::string& request) {
-    step.call(request, [&](const std::string&) { effects.push_back(request); });
+    step.call(request, [&](const std::string&) { effects.push_back(request); }, {.keeps_keys = std::chrono::hours(6)});
   }
   Effects& effects;
 };
@@ -59,7 +59,8 @@ struct Desk : pending_pivot::steps::Desk {
     return quadrille::from<pending_pivot::Charged>(notice);
   }
   void withdraw_charge(const pending_pivot::Pending& pending, Step& step) override {
-    step.call("withdraw", [&](const std::string&) { withdrawn.push_back(pending.charge_id()); });
+    step.call("withdraw", [&](const std::string&) { withdrawn.push_back(pending.charge_id()); },
+              {.keeps_keys = std::chrono::hours(6)});
   }
   Effects withdrawn;
 };
@@ -74,10 +75,12 @@ struct Deposits : pending_orchestrated::steps::Payment {
     return pending_orchestrated::Charged{};
   }
   void withdraw_charge(const pending_orchestrated::Pending&, Step& step) override {
-    step.call("withdraw", [&](const std::string&) { effects.emplace_back("withdraw"); });
+    step.call("withdraw", [&](const std::string&) { effects.emplace_back("withdraw"); },
+              {.keeps_keys = std::chrono::hours(6)});
   }
   pending_orchestrated::Refunded refund(const pending_orchestrated::Charged&, Step& step) override {
-    step.call("refund", [&](const std::string&) { effects.emplace_back("refund"); });
+    step.call("refund", [&](const std::string&) { effects.emplace_back("refund"); },
+              {.keeps_keys = std::chrono::hours(6)});
     return {};
   }
   Effects& effects;

@@ -25,7 +25,7 @@ using namespace quadrille::testing;
 using quadrille::from;
 
 struct Payment : steps::Payment {
-  quadrille::Provider bank{"bank"};
+  quadrille::Provider bank{"bank", {.keeps_keys = std::chrono::hours(6)}};
 
   TakeCreditResult take_credit(const OrderPlaced& order, Step& step) override {
     if (!step.take("credit/" + order.account(), order.credit())) return CreditRefused{};
@@ -58,14 +58,22 @@ struct Shipping : steps::Shipping {
   ShipResult ship(const PaymentCharged&, Step&) override { return ParcelShipped{}; }
 };
 
-/// Takes further credit in the step that waits, and returns it after a failure and with a refund.
-struct ReturnsWithTheRefund : Payment {
+struct TakesWhileItWaits : Payment {
   ChargeResult charge(const CreditTaken& taken, Step& step) override {
     if (!step.take("credit/ada", 100)) return PaymentDeclined{};
     return Payment::charge(taken, step);
   }
+};
+
+/// Keeps that credit, and returns it after a failure and with a refund.
+struct ReturnsWithTheRefund : TakesWhileItWaits {
+  ChargeResult charge(const CreditTaken& taken, Step& step) override {
+    step.keep_changes();
+    return TakesWhileItWaits::charge(taken, step);
+  }
   FinishChargeResult finish_charge(const PaymentNotice& notice, Step& step, const State& state) override {
     if (!notice.is_paid() && !state.has<PaymentRefunded>()) step.give("credit/ada", 100);
+    step.keep_changes();
     return Payment::finish_charge(notice, step, state);
   }
   PaymentRefunded refund(const PaymentCharged& charged, Step& step) override {
@@ -96,6 +104,9 @@ TEST(CreditBesideAPendingPayment, IsRightOnlyInAStepOfItsOwn) {
     return ::testing::ThrowsMessage<std::runtime_error>(::testing::HasSubstr("credit/ada of payment by " + change));
   };
   explore_credit<Payment>();
+  EXPECT_THAT([] { explore_credit<TakesWhileItWaits>(); },
+              ::testing::ThrowsMessage<std::runtime_error>(
+                  ::testing::HasSubstr("has changed the resource credit/ada and then waits")));
   EXPECT_THAT([] { explore_credit<ReturnsWithTheRefund>(); }, reports("-100"));
   EXPECT_THAT([] { explore_credit<ReturnsWithTheWithdrawalToo>(); }, reports("100"));
 }
@@ -117,10 +128,11 @@ struct Invoices : steps::Invoices {
 };
 
 struct Payment : steps::Payment {
-  quadrille::Provider bank{"bank"};
+  quadrille::Provider bank{"bank", {.keeps_keys = std::chrono::hours(6)}};
 
   ChargeResult charge(const Due&, Step& step, const State& state) override {
-    const auto charge = bank.post(step, "/charges", {{"amount", 300}, {"after", state.last<Pending>().charge_id()}});
+    const auto charge = bank.post(
+        step, "/charges", {{"amount", 300}, {"after", state.has<Pending>() ? state.last<Pending>().charge_id() : ""}});
     if (charge.is_declined()) return message<Declined>("charge_id: '" + charge.text("charge") + "'");
     return message<Pending>("charge_id: '" + charge.text("id") + "'");
   }
@@ -171,7 +183,7 @@ TEST(CancellableLoop, TheNoticeOfAnImmediateDeclineBeginsNoFurtherRound) {
 TEST(CancellableLoop, TimerDoesNotOvertakeAWithdrawalThatHasNotCommitted) {
   struct Interrupted : Payment {
     void withdraw_charge(const Pending&, Step& step) override {
-      step.call("withdraw", [this](const std::string&) { ++withdrawals; });
+      step.call("withdraw", [this](const std::string&) { ++withdrawals; }, {.keeps_keys = std::chrono::hours(6)});
       if (is_broken) step.deadline("NoSuchTimer", 1s);
     }
     int withdrawals = 0;

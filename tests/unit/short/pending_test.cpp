@@ -154,10 +154,12 @@ struct Retrying : pending_retry::steps::Payment {
     return quadrille::from<pending_retry::Charged>(notice);
   }
   void withdraw_charge(const pending_retry::Pending& pending, Step& step) override {
-    step.call("withdraw", [&](const std::string&) { effects.push_back("withdraw " + pending.charge_id()); });
+    step.call("withdraw", [&](const std::string&) { effects.push_back("withdraw " + pending.charge_id()); },
+              {.keeps_keys = std::chrono::hours(6)});
   }
   pending_retry::LateChargeUndone undo_late_charge(const pending_retry::ChargedLate& late, Step& step) override {
-    step.call("refund", [&](const std::string&) { effects.push_back(late.result().charge_id()); });
+    step.call("refund", [&](const std::string&) { effects.push_back(late.result().charge_id()); },
+              {.keeps_keys = std::chrono::hours(6)});
     return quadrille::from<pending_retry::LateChargeUndone>(late);
   }
   Effects& effects;

@@ -142,10 +142,14 @@ std::vector<quadrille::CallRecord> listed_after_refund(quadrille::Participant& p
 
 TEST(CaughtRefusal, OfARefundIsListedWhenItsStepCommits) {
   struct Careless : steps::Payment {
-    ChargeResult charge(const OrderPlaced& order, Step&) override { return quadrille::from<PaymentCharged>(order); }
+    ChargeResult charge(const OrderPlaced& order, Step&) override {
+      return quadrille::from<PaymentCharged, "charge_id">(order);
+    }
     PaymentRefunded refund(const PaymentCharged&, Step& step) override {
-      EXPECT_THROW(step.call("refund 1", [](const std::string&) { throw Error(Disposition::park, "400"); }), Error);
-      step.call("refund 2", [](const std::string&) {});
+      EXPECT_THROW(step.call("refund 1", [](const std::string&) { throw Error(Disposition::park, "400"); },
+                             {.keeps_keys = std::chrono::hours(6)}),
+                   Error);
+      step.call("refund 2", [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
       // The first result is rejected after the step has returned.
       return message<PaymentRefunded>(runs++ == 0 ? "order_id: 'another'" : "");
     }
@@ -160,11 +164,13 @@ TEST(CaughtRefusal, OfARefundIsListedWhenItsStepCommits) {
 TEST(PostponedStep, NamesItsAnsweredCallAndGetsOneNewKeyForEachRetry) {
   struct Capturing : steps::Payment {
     ChargeResult charge(const OrderPlaced&, Step& step) override try {
-      step.call("authorize", [](const std::string&) {});
-      step.call("capture", [this](const std::string& key) {
-        keys.insert(key);
-        throw Error(Disposition::park, "400");
-      });
+      step.call("authorize", [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
+      step.call("capture",
+                [this](const std::string& key) {
+                  keys.insert(key);
+                  throw Error(Disposition::park, "400");
+                },
+                {.keeps_keys = std::chrono::hours(6)});
       return PaymentCharged();
     } catch (const Error&) {
       throw quadrille::RetryAfter(10min, "the bank is closed");

@@ -15,6 +15,8 @@
 
 #include <gmock/gmock.h>
 
+#include <random>
+
 namespace lease {
 namespace {
 
@@ -148,23 +150,6 @@ TEST(Rules, ACompensationOnAnotherAggregateWaitsForItsStep) {
   EXPECT_EQ(system.free("safe", "spring"), 5);
 }
 
-TEST(Rules, ARefusalThatKeepsWhatAddHasTakenWarnsOnce) {
-  struct Charging : steps::Depot {
-    HandOverResult hand_over(const Debited&, Step& step) override {
-      EXPECT_TRUE(step.add("fees", -1));
-      return Refused{};
-    }
-  } service;
-  const Role role(service);
-  const VirtualClock clock;
-  quadrille::memory::MemoryStore store(clock);
-  const auto transaction = store.begin();
-  ASSERT_TRUE(transaction->quantities().add("fees", 5));
-  quadrille::runtime::UnitOfWork unit(role.part, *transaction, {}, clock.now());
-  for (const auto* key : {"1", "2"}) unit.run(role.part.step("HandOver"), Debited(), {.key = key});
-  EXPECT_EQ(unit.tally().warnings.size(), 1U);
-}
-
 TEST(ShortForm, CompletionKeepsOnlyTheWrittenJsonNames) {
   EXPECT_TRUE(Leased::descriptor()->field(0)->has_json_name());
   EXPECT_FALSE(purchase::OrderPlaced::descriptor()->field(0)->has_json_name());
@@ -185,7 +170,7 @@ std::pair<std::int64_t, std::int64_t> after_refusal(std::function<void(quadrille
   return {scenario.free("a"), scenario.free("b")};
 }
 
-TEST(Rules, ARefusalUndoesAnExchangeButNotAFeeOrAGift) {
+TEST(Rules, ARefusalUndoesAnExchange) {
   using Free = std::pair<std::int64_t, std::int64_t>;
   EXPECT_EQ(after_refusal([](auto& step) {
               if (step.take("a", 3)) step.give("b", 3);
@@ -200,17 +185,53 @@ TEST(Rules, ARefusalUndoesAnExchangeButNotAFeeOrAGift) {
               return step.take("b", 11);
             }),
             Free(10, 10));
-  EXPECT_EQ(after_refusal([](auto& step) { step.give("a", 1); }), Free(11, 10));
-  EXPECT_EQ(after_refusal([](auto& step) { return step.add("a", -1) && step.take("b", 2); }), Free(9, 10));
   EXPECT_THROW(after_refusal([](auto& step) { return step.take("a", -1); }), quadrille::Error);
   EXPECT_THROW(after_refusal([](auto& step) { step.give("a", std::uint64_t{1} << 63U); }), quadrille::Error);
   EXPECT_THROW(after_refusal([](auto& step) { step.give("a", INT64_MAX); }), quadrille::Error);
 }
 
+/// A ledger of its own says what each random program must leave behind, or that it has not said so.
+TEST(Rules, ARefusalLeavesOnlyWhatItsStepHasAskedToKeep) {
+  enum Ending : std::uint8_t { silent, undoes, keeps };
+  std::mt19937 random(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp): the test repeats
+  int parked = 0;
+  for (int run = 0; run < 300; ++run) {
+    const auto ending = static_cast<Ending>(run % 3);
+    const bool gives = random() % 2 == 0;
+    std::vector<std::pair<std::string, int>> adds(random() % 3);
+    std::map<std::string, std::int64_t> kept{{"a", 10}, {"b", 10}};
+    for (auto& [name, delta] : adds) {
+      name = random() % 2 == 0 ? "a" : "b";
+      delta = static_cast<int>(random() % 5) - 2;
+      kept[name] += delta;
+    }
+    const bool takes = random() % 2 == 0;
+    if (gives && !takes) kept["b"] += 1;  // a gift, whereas an exchange is undone with its take
+    const auto program = [&](quadrille::Step& step) {
+      for (const auto& [name, delta] : adds) ASSERT_TRUE(step.add(name, delta));
+      if (gives) step.give("b", 1);
+      ASSERT_TRUE(!takes || step.take("a", 3));
+      if (ending == undoes) step.undo_changes();
+      if (ending == keeps) step.keep_changes();
+    };
+    const std::pair<std::int64_t, std::int64_t> untouched(10, 10);
+    const std::pair changed(kept["a"], kept["b"]);
+    if (ending == silent && changed != untouched) {
+      EXPECT_THAT([&] { after_refusal(program); },
+                  ::testing::ThrowsMessage<quadrille::Error>(::testing::HasSubstr("step.undo_changes()")))
+          << run;
+      ++parked;
+    } else {
+      EXPECT_EQ(after_refusal(program), ending == keeps ? changed : untouched) << run;
+    }
+  }
+  EXPECT_GT(parked, 30);
+}
+
 TEST(Rules, ADeclinedCallIsNotRefunded) {
   struct Card : purchase::steps::Payment {
     ChargeResult charge(const purchase::OrderPlaced&, Step& step) override {
-      step.call("charge", [](const std::string&) {});
+      step.call("charge", [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
       return purchase::PaymentDeclined{};
     }
     purchase::PaymentRefunded refund(const purchase::PaymentCharged&, Step& step) override {
@@ -258,7 +279,7 @@ TEST(Rules, ASharedAggregateGetsNoAmountFromACompensationWithNothingToUndo) {
 TEST(Rules, AnEventCanLeaveItsQuestionOpen) {
   struct Player : rematch::steps::Player {
     rematch::Entered enter(const rematch::EnterMatch&, Step& step) override {
-      step.call("fee", [](const std::string&) {});
+      step.call("fee", [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
       return {};
     }
     RepayResult repay(const rematch::Entered&, Step& step) override {
@@ -323,7 +344,8 @@ struct LateCharge {
 TEST(Rules, AStepThatWouldContradictTheSagaHasNoEffectAndMakesNoCall) {
   struct Unguarded : purchase::steps::Shipping {
     ShipResult ship(const purchase::PaymentCharged&, Step& step) override {
-      step.call("book a van", [](const std::string&) { ADD_FAILURE() << "booked"; });
+      step.call("book a van", [](const std::string&) { ADD_FAILURE() << "booked"; },
+                {.keeps_keys = std::chrono::hours(6)});
       EXPECT_TRUE(step.add("stock/book", -1));
       return purchase::ParcelShipped{};
     }

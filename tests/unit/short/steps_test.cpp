@@ -32,7 +32,7 @@ TEST(ShortSteps, StepsWithoutCodeCopyFieldsAndStartAndEndOnce) {
 TEST(ShortSteps, FromCopiesByNameAndRefusesAnotherType) {
   const std::string text = "names: ['a', 'b'] counts { key: 'c' value: 4 } notes { item: 'd' }";
   const auto source = message<errand::Lists>(text);
-  EXPECT_EQ(from<errand::OtherLists>(source, source).SerializeAsString(),
+  EXPECT_EQ((from<errand::OtherLists, "extra">(source, source).SerializeAsString()),
             message<errand::OtherLists>(text).SerializeAsString());
   EXPECT_THAT([] { return from<errand::Wide>(errand::Narrow()); },
               testing::ThrowsMessage<quadrille::Error>(testing::HasSubstr("errand.Narrow.cents to errand.Wide.cents")));

@@ -16,14 +16,16 @@ struct Dispatch : steps::Dispatch {
   Screened screen(const Packed&, Step&) override { return {}; }
   Booked book(const Screened&, Step& step) override {
     for (const std::string request : {"quote", "book"})
-      step.call(request, [&](const std::string&) {
-        if (request == limited) throw quadrille::RetryAfter(std::chrono::seconds(5), "too many requests");
-        applied += request + " ";
-      });
+      step.call(request,
+                [&](const std::string&) {
+                  if (request == limited) throw quadrille::RetryAfter(std::chrono::seconds(5), "too many requests");
+                  applied += request + " ";
+                },
+                {.keeps_keys = std::chrono::hours(6)});
     return {};
   }
   Unbooked unbook(const Booked&, Step& step) override {
-    step.call("unbook", [&](const std::string&) { applied += "unbook"; });
+    step.call("unbook", [&](const std::string&) { applied += "unbook"; }, {.keeps_keys = std::chrono::hours(6)});
     return {};
   }
   CollectResult collect(const Scan&, Step&) override { return Collected{}; }
@@ -52,7 +54,7 @@ TEST(StoppedStep, RunsToItsOutcomeIfItHasCalledAndIsSkippedOtherwise) {
 TEST(StoppedStep, QueryThatPollsDelaysNoCancellation) {
   struct Polls : Dispatch {
     Screened screen(const Packed&, Step& step) override {
-      step.call("screen", [this](const std::string&) { applied += "screen "; });
+      step.call("screen", [this](const std::string&) { applied += "screen "; }, {.keeps_keys = std::chrono::hours(6)});
       if (!is_ready) throw quadrille::RetryAfter(std::chrono::seconds(5), "no verdict yet");
       return {};
     }

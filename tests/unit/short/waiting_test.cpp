@@ -23,13 +23,14 @@ struct Bank {
   Charged charge(Step& step, std::uint32_t broken_round = 1) {
     const auto request = "round " + std::to_string(step.round().number);
     Charged charged;
-    charged.set_charge_id(step.call(request, [&](const auto& key) { return fake.create_charge(key, request, 300); }));
+    charged.set_charge_id(step.call(request, [&](const auto& key) { return fake.create_charge(key, request, 300); },
+                                    {.keeps_keys = std::chrono::hours(6)}));
     if (is_broken && step.round().number == broken_round)
       throw quadrille::Error(quadrille::Disposition::park, "broken");
     return charged;
   }
   void refund(Step& step, const std::string& id) {
-    step.call("refund " + id, [&](const auto& key) { fake.refund(key, id); });
+    step.call("refund " + id, [&](const auto& key) { fake.refund(key, id); }, {.keeps_keys = std::chrono::hours(6)});
   }
 
   FakeProvider fake;
@@ -42,7 +43,8 @@ TEST(WaitingCompensation, HoldsUpTheOtherStepsOfItsTrigger) {
     explicit Payment(Bank& shared) : bank(shared) {}
     Charged charge(const Placed&, Step& step) override { return bank.charge<Charged>(step); }
     Invoiced invoice(const Late&, Step& step) override {
-      step.call("invoice", [&](const auto& key) { bank.fake.send(key, "invoice"); });
+      step.call("invoice", [&](const auto& key) { bank.fake.send(key, "invoice"); },
+                {.keeps_keys = std::chrono::hours(6)});
       return {};
     }
     Refunded refund(const Charged& charged, Step& step) override {
@@ -69,7 +71,7 @@ TEST(WaitingCompensation, IsStuckWhenTheTimerOfItsStepIsCancelled) {
   using namespace withdrawal;
   struct Payment : steps::Payment {
     Charged charge(const quadrille::v1::Timer&, Step& step) override {
-      step.call("charge", [](const std::string&) {});
+      step.call("charge", [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
       throw quadrille::NotYet("the bank has not confirmed");
     }
     Dropped drop(const Late&, Step&) override { return {}; }
@@ -171,8 +173,8 @@ TEST(WaitingCompensation, AlsoWaitsForAStepThatPollsAfterItsCall) {
     explicit Payment(Bank& shared) : bank(shared) {}
     ChargeResult charge(const OrderPlaced&, Step& step) override {
       PaymentCharged charged;
-      charged.set_charge_id(
-          step.call("charge", [&](const auto& key) { return bank.fake.create_charge(key, "1", 300); }));
+      charged.set_charge_id(step.call("charge", [&](const auto& key) { return bank.fake.create_charge(key, "1", 300); },
+                                      {.keeps_keys = std::chrono::hours(6)}));
       if (bank.is_broken) throw quadrille::NotYet("the bank has not confirmed");
       return charged;
     }

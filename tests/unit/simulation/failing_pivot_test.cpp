@@ -14,7 +14,7 @@ struct Booth : steps::Booth {};
 
 struct Barrier : steps::Barrier {
   OpenResult open(const Requested& request, Step& step) override {
-    if (request.id() == "called") step.call("open", [](const std::string&) {});
+    if (request.id() == "called") step.call("open", [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
     if (is_jammed) throw std::runtime_error("the barrier is jammed");
     return Opened{};
   }

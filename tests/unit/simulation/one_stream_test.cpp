@@ -17,7 +17,7 @@ struct Counter : steps::Counter {
 
 struct Cashier : steps::Cashier {
   Charged charge(const Requested&, Step& step) override {
-    step.call("charge", [&](const std::string&) { ++charges; });
+    step.call("charge", [&](const std::string&) { ++charges; }, {.keeps_keys = std::chrono::hours(6)});
     return {};
   }
   Refunded refund(const Charged&, Step&) override { return {}; }

@@ -19,10 +19,12 @@ using quadrille::testing::World;
 
 struct Till : steps::Till {
   ChargeResult charge(const Ordered& order, Step& step) override {
-    step.call("charge", [&](const std::string&) {
-      charges.push_back(order.id());
-      if (std::exchange(loses_next_answer, false)) throw quadrille::Unknown("charge");
-    });
+    step.call("charge",
+              [&](const std::string&) {
+                charges.push_back(order.id());
+                if (std::exchange(loses_next_answer, false)) throw quadrille::Unknown("charge");
+              },
+              {.keeps_keys = std::chrono::hours(6)});
     Pending pending;
     pending.set_charge_id("ch-" + order.id());
     if (pays_at_once) return quadrille::from<Charged>(pending);
@@ -30,7 +32,8 @@ struct Till : steps::Till {
   }
   FinishChargeResult finish_charge(const Paid& paid, Step&) override { return quadrille::from<Charged>(paid); }
   Refunded refund(const Charged&, Step& step) override {
-    step.call("refund", [&](const std::string& key) { refunds[step.key()].insert(key); });
+    step.call("refund", [&](const std::string& key) { refunds[step.key()].insert(key); },
+              {.keeps_keys = std::chrono::hours(6)});
     return {};
   }
   void withdraw_charge(const Pending& pending, Step&) override {

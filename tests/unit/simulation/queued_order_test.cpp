@@ -45,7 +45,7 @@ TEST(QueuedOrder, IsSkippedIfTheLimitedParticipantHasThePivot) {
   } desk;
   struct : laundry::steps::Cards {
     laundry::Authorized authorize(const laundry::Ordered&, Step& step) override {
-      step.call("authorize", [](const std::string&) {});
+      step.call("authorize", [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
       return {};
     }
     CaptureResult capture(const laundry::Authorized&, Step&) override { return laundry::Captured{}; }
@@ -62,7 +62,7 @@ TEST(QueuedOrder, IsSkippedIfTheLimitedParticipantHasThePivot) {
 TEST(QueuedOrder, IsSkippedIfTheLimitedParticipantHasTheTimer) {
   struct : ferry::steps::Office {
     ferry::Charged charge(const ferry::Ordered&, Step& step) override {
-      step.call("charge", [](const std::string&) {});
+      step.call("charge", [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
       return {};
     }
     ferry::Refunded refund(const ferry::Charged&, Step&) override { return {}; }

@@ -21,12 +21,13 @@ struct PaidAccounts : steps::Accounts {
   explicit PaidAccounts(Bank& its_bank) : bank(its_bank) {}
   DebitResult debit(const Placed& order, Step& step) override {
     if (order.cents() % 7 == 0) return step.refuse<DebitRefused>("declined", order);
-    step.call("charge", [&](const std::string&) { bank[order.order_id()].push_back(order.cents()); });
+    step.call("charge", [&](const std::string&) { bank[order.order_id()].push_back(order.cents()); },
+              {.keeps_keys = std::chrono::hours(6)});
     return quadrille::from<Debited>(order);
   }
   Refunded refund(const Debited& debited, Step& step) override {
-    step.call("refund",
-              [&](const std::string&) { bank[debited.order_id()].push_back(-std::int64_t{debited.cents()}); });
+    step.call("refund", [&](const std::string&) { bank[debited.order_id()].push_back(-std::int64_t{debited.cents()}); },
+              {.keeps_keys = std::chrono::hours(6)});
     return quadrille::from<Refunded>(debited);
   }
   Reminded remind(const quadrille::v1::Timer&, Step&) override { return {}; }

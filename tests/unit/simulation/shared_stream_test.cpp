@@ -24,9 +24,11 @@ enum class Trouble { unknown, parked };
 struct TroubledTill : steps::Till {
   PayResult pay(const Asked& asked, Step& step) override {
     const auto has = [&](Trouble trouble) { return troubles.contains(asked.id()) && troubles[asked.id()] == trouble; };
-    step.call("pay", [&](const std::string&) {
-      if (has(Trouble::unknown)) throw quadrille::Unknown("no answer");
-    });
+    step.call("pay",
+              [&](const std::string&) {
+                if (has(Trouble::unknown)) throw quadrille::Unknown("no answer");
+              },
+              {.keeps_keys = std::chrono::hours(6)});
     if (has(Trouble::parked)) throw quadrille::Error(quadrille::Disposition::park, "broken");
     return Paid{};
   }

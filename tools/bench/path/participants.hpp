@@ -50,7 +50,7 @@ class First final : public ::bench::first::v1::steps::FirstWith<Once> {
     if (state.done) return step.already_recorded();
     if (const bool hangs = begun.content().starts_with("hang"); hangs || begun.content().starts_with("slow")) {
       const std::chrono::milliseconds duration(hangs ? 8000 : 100);
-      step.call("charge", [&](const std::string&) { std::this_thread::sleep_for(duration); });
+      step.call("charge", [&](const std::string&) { std::this_thread::sleep_for(duration); }, {.keeps_keys = std::chrono::hours(6)});
     }
     ::bench::first::v1::HandOutcome outcome;
     pass_on(begun.content(), *outcome.mutable_handed());

@@ -22,10 +22,12 @@ void record(quadrille::Step& step, const std::string& id, const std::string& acc
 
 struct CardPayment : Payment {
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
-    const auto id = step.call("charge " + order.order_id(), [](const std::string& key) {
-      std::this_thread::sleep_for(std::chrono::milliseconds(100));
-      return key;
-    });
+    const auto id = step.call("charge " + order.order_id(),
+                              [](const std::string& key) {
+                                std::this_thread::sleep_for(std::chrono::milliseconds(100));
+                                return key;
+                              },
+                              {.keeps_keys = std::chrono::hours(6)});
     record(step, order.order_id(), order.account(), id);
     return quadrille::from<PaymentCharged>(order);
   }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "quadrille/copy_by_name.hpp"
+#include "quadrille/key_retention.hpp"
 #include "quadrille/recordable.hpp"
 
 #include <google/protobuf/message.h>
@@ -91,21 +92,21 @@ class Runner {
   virtual void before_call() = 0;
   [[nodiscard]] virtual bool runs_command() const = 0;
   virtual void note_no_reversal() = 0;
+  [[nodiscard]] virtual bool has_used_sql() const = 0;
+  virtual void keep_changes() = 0;
   /// The reason that the step's cancel command or an operator has given, or else `usual`.
   [[nodiscard]] virtual std::string cancel_reason(const google::protobuf::Message& trigger,
                                                   std::string_view usual) const = 0;
   virtual void log(LogLevel level, std::string_view text) const = 0;
 };
 
-/// What an answer says about the effect of its call.
-enum class CallEffect : std::uint8_t { unclear, applied, nothing_to_reverse };
-
 /// How the journal treats the result of a call.
 struct CallTerms {
+  KeyRetention keeps_keys = never;
   /// The call is never sent twice. This is its answer if its result is unknown.
   std::optional<std::string_view> answer_if_lost{};
-  bool keeps_any_size = false;                                     ///< the caller limits the size of the answer
-  std::function<CallEffect(std::string_view answer)> effect_of{};  ///< may be empty
+  bool keeps_any_size = false;                                ///< the caller limits the size of the answer
+  std::function<bool(std::string_view answer)> is_decline{};  ///< may be empty
 };
 
 /// An HTTP response, as far as a rerun needs it to judge it again.
@@ -145,8 +146,12 @@ class StepRuntime {
   virtual ~StepRuntime() = default;
   [[nodiscard]] virtual Runner& step_runner() const = 0;
   virtual void run_call(OutsideCall& call) const = 0;
-  /// The last add() belongs to take() or give(). `undone` runs if a refusal undoes it, and may be empty.
-  virtual void note_exchange(std::function<void()> undone) = 0;
+  /// The last add() belongs to take() or give().
+  virtual void note_exchange() = 0;
+  /// `undone` runs if the last add(), hold(), release() or settle() is undone.
+  virtual void on_undo(std::function<void()> undone) = 0;
+  /// The part of Step::undo_changes() that concerns counted resources.
+  virtual void undo_resources() = 0;
   /// Moves the saga's timers of that step, or cancels them if there is no delay.
   virtual void set_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) = 0;
 };

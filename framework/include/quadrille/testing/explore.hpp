@@ -17,21 +17,16 @@ struct ExploreOptions {
   std::set<std::string> may_change{};
   std::size_t depth = 3;  ///< the most faults in one run
   /// The most runs. With 0, the search ends after about a minute's work, which is counted and not timed, so that it
-  /// ends at the same run on every machine.
+  /// ends at the same run on every machine. It then fails if it is incomplete.
   std::size_t max_runs = 0;
   /// The tables that a cancelled saga must leave as they were, such as "stock". The story gives their participants a
   /// database with Choreography::tables().
   std::set<std::string> tables{};
-  /// Fails a search in which a field of a recorded event has its default value in every run. quadrille::from() leaves
-  /// a field so when its source has another name.
-  bool requires_filled_fields = false;
-  /// The fields that may keep their default value all the same, such as "OrderPlaced.coupon".
-  std::set<std::string> may_stay_empty{};
 };
 
 struct Explored {
   std::size_t runs = 0;
-  bool is_complete = false;  ///< false: the budget ended the search, which tries fewer faults first
+  bool is_complete = false;  ///< false: `max_runs` ended the search, which tries fewer faults first
 };
 
 /// Runs `story` again and again with faults: a participant or a command that misses a timeout, a refusal, duplicates,
@@ -41,8 +36,8 @@ struct Explored {
 ///
 /// After each run, every saga must have ended and kept its contract, no hold or parked message may be left, and a
 /// cancelled saga must have left the resources, the named tables and the provider as they were. Otherwise it throws
-/// std::runtime_error with the story that has the fewest faults. A long search reports its progress on stderr, and an
-/// incomplete one reports there what it has not reached.
+/// std::runtime_error with the story that has the fewest faults. It also throws if the story records no event. A long
+/// search reports its progress on stderr.
 Explored explore_saga(const std::function<void(Choreography&, FakeProvider&)>& story,
                       const ExploreOptions& options = {});
 

@@ -46,7 +46,7 @@ class FakeProvider {
     bool refunds_by_id = false;      ///< it refuses reverse()
   };
   /// The strictest of what payment providers document.
-  [[nodiscard]] static Limits strict() { return {std::chrono::hours(6), 38, true, true, true}; }
+  [[nodiscard]] static Limits strict() { return {std::chrono::hours(24), 38, true, true, true}; }
   void limit(const Limits& limits);
   /// Lets its keys grow older. In an explorer they also follow the story's time.
   void advance(std::chrono::milliseconds length);

@@ -23,7 +23,7 @@ struct Cashier : steps::Cashier {
 /// The id of a claim can name a fault.
 struct Manager : steps::Manager {
   Asked ask(const RequestApproval& command, Step& step) override {
-    if (command.id() == "calls") step.call("mail", [](const std::string&) {});
+    if (command.id() == "calls") step.call("mail", [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
     if (command.id() == "parks" || command.id() == "calls")
       throw quadrille::Error(quadrille::Disposition::park, "no manager");
     if (command.id() == "postpones") throw quadrille::RetryAfter(std::chrono::minutes(50), "the office is closed");

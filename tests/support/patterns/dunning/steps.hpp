@@ -12,7 +12,7 @@ struct Invoices : steps::Invoice {
   Issued issue(const IssueInvoice&, Step&) override { return {}; }
   ChargeOutcome charge(const Due&, Step& step) override {
     ChargeOutcome outcome;
-    if (step.call("charge", provider))
+    if (step.call("charge", provider, {.keeps_keys = std::chrono::hours(6)}))
       outcome.mutable_paid();
     else
       outcome.mutable_declined();

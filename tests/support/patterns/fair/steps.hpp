@@ -29,11 +29,13 @@ struct Fair : steps::FairWith<Visit> {
 
   bool ask(Step& step, const std::string& action, const std::string& what, std::int64_t cents = 0) const {
     const auto request = what + " of " + step.key();
-    return step.call(request, [&](const std::string& key) { return provider(action, key, request, cents); });
+    return step.call(request, [&](const std::string& key) { return provider(action, key, request, cents); },
+                     {.keeps_keys = std::chrono::hours(6)});
   }
   void reverse(Step& step, const std::string& what) const {
     const auto charge = what + " of " + step.key();
-    step.call("reverse " + charge, [&](const std::string& key) { return provider("reverse", key, charge, 0); });
+    step.call("reverse " + charge, [&](const std::string& key) { return provider("reverse", key, charge, 0); },
+              {.keeps_keys = std::chrono::hours(6)});
   }
 
   Ordered order(const OrderTickets& command, Step& step) override {

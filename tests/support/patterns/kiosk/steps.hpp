@@ -15,7 +15,8 @@ struct Kiosk : steps::Kiosk {
   Provider provider;
 
   std::string ask(Step& step, const std::string& action, const std::string& subject) const {
-    return step.call(action + " " + subject, [&](const std::string& key) { return provider(action, key, subject); });
+    return step.call(action + " " + subject, [&](const std::string& key) { return provider(action, key, subject); },
+                     {.keeps_keys = std::chrono::hours(6)});
   }
 
   Opened open(const OpenSale& sale, Step&) override { return quadrille::from<Opened>(sale); }

@@ -28,7 +28,8 @@ struct PlantedPayment : Payment {
     static std::atomic<bool> has_failed = false;
     return has_bug(charged_order, "retried") && !has_failed.exchange(true) ? Verdict::not_applied : Verdict::by_status;
   }
-  quadrille::Provider judged_bank{"judged", {.url = variable("QUADRILLE_BANK_URL"), .judge = judge}};
+  quadrille::Provider judged_bank{
+      "judged", {.keeps_keys = std::chrono::hours(6), .url = variable("QUADRILLE_BANK_URL"), .judge = judge}};
 
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
     charged_order = step.key();
@@ -36,7 +37,7 @@ struct PlantedPayment : Payment {
     if (charge.is_declined()) return Step::refuse<PaymentDeclined>("declined");
     if (step.key() == variable("UNEXPECTED"))
       throw quadrille::Error(quadrille::Disposition::park, "unexpected \"" + charge.text("status") + "\"");
-    auto payment = quadrille::from<PaymentPending>(order);
+    auto payment = quadrille::from<PaymentPending, "charge_id">(order);
     payment.set_charge_id(charge.text("id"));
     if (charge.text("status") == "pending") return payment;
     return book(payment, step);

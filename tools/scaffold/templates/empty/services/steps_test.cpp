@@ -20,7 +20,7 @@ using namespace quadrille::testing;
 TEST(Saga, SurvivesEveryFault) {
   const auto story = [&]([[maybe_unused]] Choreography& system) {
   };
-  explore_saga(story, {.requires_filled_fields = true});
+  explore_saga(story);
 }
 
 }  // namespace
