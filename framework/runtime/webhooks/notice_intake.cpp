@@ -186,6 +186,7 @@ void NoticeIntake::record_unclaimed(std::span<const JobPtr> jobs) try {
                .now = context_.clock.now(),
                .tally = tally,
                .pending = transaction->start_batch({.pending = names}).pending};
+  rows.responses = transaction->idempotency().find(request.requests);
   for (const auto& job : jobs) job->record(rows);
   if (!rows.new_notices.empty()) transaction->pending().put_waiting(notice_queue(name), rows.new_notices);
   context_.publish(transaction->commit());

@@ -226,7 +226,7 @@ class MixTrial {
   }
 
   /// As the guides say, the operator refunds a parked payment at the provider, and discards its notice. Only a deposit,
-  /// an inquiry that is no read, and a payment whose id no saga has learned may need that. Any other notice stays, and
+  /// an inquiry that is no read, and a payment whose only answer was lost may need that. Any other notice stays, and
   /// the audit reports it.
   void resolve_parked_notices() {
     for (const auto& actor : world_.actors()) {
@@ -242,7 +242,7 @@ class MixTrial {
           const bool is_known = evidence_.count("Charged", key) + evidence_.count("ChargedLate", key) > 0;
           if (auto& payment = bank_.payments.at(key); payment.status == "succeeded" && !is_known)
             payment.refunded_at = now();
-        } else if (parked.waits_for != WaitsFor::saga || evidence_.count("Pending", key) > 0) {
+        } else if (parked.waits_for != WaitsFor::saga || mix_.station_of(key).keys != Station::Keys::at_most_once) {
           continue;
         }
         if (acts.discard(parked.message_id)) log("the operator discards a notice of " + key + ": " + parked.reason);
