@@ -1,6 +1,7 @@
 #include "system/engine/ticket_system.hpp"
 
 #include <random>
+#include <span>
 
 namespace quadrille {
 namespace {
@@ -168,9 +169,14 @@ TEST_F(FanOutItems, KeepTheOrderOfEachKeyThroughAKillAndOnTwoInstances) {
   // A batch appends its events in the order of their keys, so across keys only the commits have an order.
   const auto commits = ids("tx", "category = 'till'", "till");
   const auto commit_of = [&](std::size_t event) { return std::ranges::find(commits, commits.at(place(event))); };
+  // An item can wait for the call of an earlier one on its seat. The withdrawal, which is another saga, then passes it.
+  const auto may_wait_for_a_call = [&](std::size_t event) {
+    const auto& key = keys[event];
+    return key.find("call") != std::string::npos && std::ranges::count(std::span(keys).first(event), key) > 0;
+  };
   for (std::size_t later = 0; later < keys.size(); ++later)
     for (std::size_t earlier = 0; earlier < later; ++earlier)
-      if (keys[earlier].empty() || keys[later].empty()) {
+      if (keys[earlier].empty() || (keys[later].empty() && !may_wait_for_a_call(earlier))) {
         ASSERT_LE(commit_of(earlier), commit_of(later)) << earlier << " and " << later;
       }
 }
