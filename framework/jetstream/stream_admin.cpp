@@ -168,7 +168,8 @@ std::optional<StreamState> StreamAdmin::stream(const Topology& topology, const s
                      .keeps_consumed = config.value("retention", "limits") == "limits",
                      // From 2.10, every stream's configuration has this field.
                      .may_diverge = replicas > 1 && !config.contains("compression"),
-                     .consumers = state.value("consumer_count", 0ULL)};
+                     .consumers = state.value("consumer_count", 0ULL),
+                     .duplicate_window = std::chrono::seconds(config.value("duplicate_window", 0LL) / 1'000'000'000)};
 }
 
 std::string StreamAdmin::stream_of(const std::string& filter) const {

@@ -40,6 +40,7 @@ struct StreamState {
   bool keeps_consumed = true;  ///< its retention policy is `limits`
   bool may_diverge = false;    ///< it is replicated by nats-server 2.9
   std::uint64_t consumers = 0;
+  std::chrono::seconds duplicate_window{0};
 };
 
 struct ConsumerState {

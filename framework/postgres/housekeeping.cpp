@@ -25,10 +25,6 @@ constexpr Statement forget_instances{
     DELETE_IN_PIECES("leases", "starts_with(name, 'instance/') AND expires_at < now() - interval '1 hour'")};
 constexpr Statement forget_attempts{"delete attempts that were never resumed",
                                     DELETE_IN_PIECES("attempts", "expires_at < now() - interval '8 days'")};
-constexpr Statement forget_left{"delete messages kept for a newer version",
-                                DELETE_IN_PIECES("waiting",
-                                                 "left_type <> '' AND kind NOT IN ('item', 'aside', 'follower') AND "
-                                                 "NOT stuck AND since < now() - make_interval(days => $1::integer)")};
 // An operator needs the request of an unknown or abandoned call.
 constexpr Statement erase_expired_calls{
     "erase expired calls",
@@ -73,7 +69,6 @@ void prune(Pool& pool, int inbox_days, std::chrono::milliseconds record_retentio
       {.statement = &forget_keys},
       {.statement = &forget_instances},
       {.statement = &forget_attempts},
-      {.statement = &forget_left, .parameters = {std::to_string(inbox_days)}},
       {.statement = &delete_step_records, .parameters = {std::to_string(record_retention.count())}},
       {.statement = &erase_expired_calls}};
   std::exception_ptr failure;

@@ -236,9 +236,8 @@ const std::vector<RuleText>& rule_book() {
        "Set duplicate_window to two minutes or more."},
       {"QDR191", "events that expire before the saga ends",
        "A participant that was down finds its trigger gone: the saga hangs, or is repaired without its history.",
-       "Keep events longer than the longest saga. For the framework's stream, raise `max_age` on the server and "
-       "declare "
-       "it in a `broker_stream` option with the name EVT."},
+       "Keep events longer than the longest saga. Participants on Quadrille ask each other for expired events, so this "
+       "concerns only external ones."},
       {"QDR192", "messages dropped after the last delivery",
        "After the last delivery the message is dropped, and the saga is STUCK without an error.",
        "Redeliver without a limit, or park (dead-letter) the message."},

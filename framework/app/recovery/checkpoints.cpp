@@ -18,11 +18,12 @@ std::vector<Checkpoint> load_checkpoints(Store& store, const std::string& stream
 
 void save_checkpoint(Store& store, const std::string& stream, const Layout& layout, const Checkpoint& checkpoint) {
   const auto transaction = store.begin();
-  // Keeps all of the last five minutes, and one per hour for a week.
+  // Keeps all of the last five minutes, one per hour for a week, and one per day for a subscriber that is away longer.
   query(*transaction,
-        "DELETE FROM quadrille.checkpoints WHERE stream = $1 AND (taken_at NOT BETWEEN now() - interval '7 days' AND "
+        "DELETE FROM quadrille.checkpoints WHERE stream = $1 AND (taken_at NOT BETWEEN now() - interval '400 days' AND "
         "clock_timestamp() OR taken_at < now() - interval '5 minutes' AND taken_at NOT IN (SELECT min(taken_at) "
-        "FROM quadrille.checkpoints WHERE stream = $1 GROUP BY date_trunc('hour', taken_at)))",
+        "FROM quadrille.checkpoints WHERE stream = $1 GROUP BY "
+        "date_trunc(CASE WHEN taken_at > now() - interval '7 days' THEN 'hour' ELSE 'day' END, taken_at)))",
         {stream});
   query(*transaction,
         "INSERT INTO quadrille.checkpoints (stream, layout, last_sequence, last_time, own_subject, own_sequence, "

@@ -13,6 +13,13 @@ namespace {
 
 constexpr std::chrono::seconds between_rounds{3};
 
+std::set<std::string> contexts_of(const runtime::Part& part) {
+  std::set<std::string> contexts;
+  for (const auto& step : part.declared().steps)
+    for (const auto& event : step.emits()) contexts.insert(part.event_type(event).context);
+  return contexts;
+}
+
 Topology guarded_topology(const runtime::Part& part, Store& store, Broker& broker, const runtime::Settings& settings) {
   auto topology = runtime::deployed_topology(part, store, broker);
   topology.replicas = settings.replicas;
@@ -29,7 +36,8 @@ Guard::Guard(const runtime::Part& part, Store& store, Broker& broker, const runt
       tails_log_(settings.relay == runtime::RelayKind::log_tailing),
       topology_(guarded_topology(part, store, broker, settings)),
       admin_(broker),
-      context_{part.name(), store, broker, admin_, topology_, log} {
+      missed_(part.name(), contexts_of(part), part.declared().hears, admin_, topology_),
+      context_{part.name(), store, broker, admin_, topology_, log, missed_} {
   claim_database(store, part.name());
   require_same_shapes(store, part);
   const auto check = [&] {
@@ -83,6 +91,12 @@ std::unique_ptr<Recurring> Guard::watch(runtime::Service& service, runtime::Stop
   return task;
 }
 
+void Guard::serve_missed(const std::stop_token& stopping) try {
+  missed_.serve([&](const auto& request) { return StreamRepair(context_).resend(request, stopping); });
+} catch (const std::exception& error) {
+  log_.debug(std::string("cannot publish expired events again yet: ") + error.what());  // their subscriber reports it
+}
+
 void Guard::doubt_all() {
   next_claim_ = {};
   changed_at_ = doubted_at_ = std::chrono::steady_clock::now();
@@ -119,6 +133,7 @@ std::string Guard::run(runtime::Service& service, const std::stop_token& stoppin
   service.health().report("imports", service.import_failure());
   service.health().report("webhooks", service.webhook_failure());
   next_round_ = steady_clock::now() + between_rounds;
+  if (leads && admin_.connected()) serve_missed(stopping);
   if (is_unchanged()) return "";
   checked_at_ = steady_clock::now();
   std::string failure;
@@ -134,7 +149,10 @@ std::string Guard::run(runtime::Service& service, const std::stop_token& stoppin
       check_streams(service, stopping);
     }
     sequences_.follow_checkpoints();
-    service.health().report("stream", query_text(store_, "SELECT stream_alarm FROM quadrille.identity"));
+    const auto alarm = query_text(store_, "SELECT stream_alarm FROM quadrille.identity");
+    service.health().report("stream", alarm);
+    service.expect_lost_events(!alarm.empty());
+    if (!alarm.empty()) changed_at_ = steady_clock::now();
     if (auto reason = admin_.connected() ? renew_claim() : ""; !reason.empty()) return reason;
   } catch (const std::exception& error) {
     failure = std::string("cannot verify the stream: ") + error.what();

@@ -27,6 +27,8 @@ class Guard {
   [[nodiscard]] std::string observe(std::vector<StreamRepair::Observation>& all) const;
   /// True if a round would find what the last one did. It costs one request, and no statement.
   [[nodiscard]] bool is_unchanged();
+  /// Publishes events again that have expired before a subscriber has read them.
+  void serve_missed(const std::stop_token& stopping);
   void doubt_all();
   /// Returns why the instance must stop, or an empty text.
   [[nodiscard]] std::string renew_claim(const std::function<void()>& check = [] {});
@@ -37,6 +39,7 @@ class Guard {
   const bool tails_log_;
   const Topology topology_;
   jetstream::StreamAdmin admin_;
+  MissedEvents missed_;
   const StreamRepair::Context context_;
   const BrokerClaim claim_{part_.name(), store_, admin_, topology_};
   std::chrono::steady_clock::time_point next_claim_;

@@ -35,10 +35,8 @@ void StreamRepair::run(const Observation& seen, const std::stop_token& stopping)
     base = shrunk ? Checkpoint{} : surviving_checkpoint(stream);
     context_.log.warn("stream " + stream.name + " was shortened or replaced; recovering from sequence " +
                       std::to_string(base.last_sequence + 1));
-  } else if (!saved.empty() && !seen.consumers.empty() && stream.first > base.consumed + 1) {
-    raise_alarm("stream " + stream.name + " was purged or has expired up to sequence " +
-                std::to_string(stream.first - 1) + ", and some of these messages may not have been handled");
   }
+  const bool has_missed = !lost && !saved.empty() && !seen.consumers.empty() && stream.first > base.consumed + 1;
   if (lost && context_.topology.layout.streams > 1)
     raise_alarm("stream " + stream.name + " has lost messages, so its copy in EVT may skip events");
   if (lost || (doubted_ && !saved.empty())) {
@@ -54,10 +52,49 @@ void StreamRepair::run(const Observation& seen, const std::stop_token& stopping)
     retry_parked_gaps(store, context_.participant);
     audit_again_after_.reset();
   }
-  if (const auto next = checkpoint_of(seen, base); saved.empty() || lost || next != saved.front())
+  auto next = checkpoint_of(seen, base);
+  if (has_missed) next.consumed = ask_for_missed(stream, base.consumed);
+  if (saved.empty() || lost || next != saved.front())
     save_checkpoint(store, stream.name, context_.topology.layout, next);
   doubted_ = false;
   incarnation_ = stream.incarnation;
+}
+
+std::uint64_t StreamRepair::ask_for_missed(const jetstream::StreamState& stream, std::uint64_t consumed) const {
+  const auto cause = "stream " + stream.name + " was purged or has expired after sequence " + std::to_string(consumed) +
+                     ", and not all publishers have sent those events again";
+  raise_alarm(cause);
+  const auto until = std::min(context_.missed.ask({stream.name, consumed}), stream.first - 1);
+  if (until == consumed) return consumed;
+  query(context_.store, "UPDATE quadrille.identity SET stream_alarm = '' WHERE starts_with(stream_alarm, $1)", {cause});
+  retry_parked_gaps(context_.store, context_.participant);
+  context_.log.info("the publishers have sent the events up to sequence " + std::to_string(until) + " again");
+  return until;
+}
+
+std::optional<std::uint64_t> StreamRepair::resend(const MissedEvents::Request& request,
+                                                  const std::stop_token& stopping) const {
+  constexpr std::chrono::minutes clock_skew{1};
+  const auto& topology = context_.topology;
+  const auto stream = context_.admin.stream(topology, request.stream);
+  if (!stream || stream->first <= request.after + 1) return std::nullopt;
+  const auto position =
+      query_number(context_.store,
+                   "SELECT max(published) FROM quadrille.checkpoints WHERE stream = $1 AND last_sequence <= $2::bigint",
+                   {request.stream, std::to_string(request.after)});
+  const auto kept_since = stream->messages == 0 ? TimePoint::max() : stream->first_time + clock_skew;
+  const auto remembered_since = context_.store.now() - stream->duplicate_window;
+  bool may_be_dropped = false;  // the stream remembers the ids of recent messages, even after a purge
+  EventScan(context_.store, true).read(position, {}, [&](std::vector<Event>& events) {
+    leave_if(stopping);
+    std::erase_if(events, [&](const Event& event) {
+      return event.recorded_at > kept_since || stream_for(topology.layout, event.stream.key) != request.stream;
+    });
+    may_be_dropped |=
+        std::ranges::any_of(events, [&](const Event& event) { return event.recorded_at > remembered_since; });
+    republish(context_.broker, topology.layout, events);
+  });
+  return may_be_dropped ? std::nullopt : std::optional(stream->first - 1);
 }
 
 bool StreamRepair::confirm_loss(const Observation& seen, const Checkpoint& checkpoint) const {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "app/recovery/checkpoints.hpp"
+#include "app/recovery/missed_events.hpp"
 #include "telemetry/log.hpp"
 
 #include <stop_token>
@@ -18,6 +19,7 @@ class StreamRepair {
     const jetstream::StreamAdmin& admin;
     const Topology& topology;
     const telemetry::Log& log;
+    const MissedEvents& missed;
   };
   struct Observation {
     std::uint64_t published = 0;
@@ -32,6 +34,9 @@ class StreamRepair {
   /// Safe to repeat after it has thrown.
   void run(const Observation& seen, const std::stop_token& stopping);
   [[nodiscard]] bool confirm_loss(const Observation& seen, const Checkpoint& checkpoint) const;
+  /// See MissedEvents::Resend.
+  [[nodiscard]] std::optional<std::uint64_t> resend(const MissedEvents::Request& request,
+                                                    const std::stop_token& stopping) const;
   /// For a loss that this NATS user may not repair.
   void report_loss(const std::string& stream) const;
 
@@ -45,6 +50,9 @@ class StreamRepair {
   void republish_after(const jetstream::StreamState& stream, std::uint64_t position,
                        const std::set<std::string>& present, const std::stop_token& stopping) const;
   [[nodiscard]] Checkpoint checkpoint_of(const Observation& seen, const Checkpoint& previous) const;
+  /// Asks for the messages between `consumed` and the stream's first one. Returns the sequence up to which none is
+  /// missing any more.
+  [[nodiscard]] std::uint64_t ask_for_missed(const jetstream::StreamState& stream, std::uint64_t consumed) const;
   void raise_alarm(const std::string& cause) const;
 
   Context context_;

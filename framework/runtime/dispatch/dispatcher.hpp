@@ -43,6 +43,7 @@ class Dispatcher final : public JobSource {
   void finished(std::span<const JobPtr> jobs) override;
   /// Why messages of an external service are not imported; empty if they are. Thread-safe.
   [[nodiscard]] std::string import_failure() const;
+  [[nodiscard]] Beginning& beginning() { return beginning_; }
   [[nodiscard]] const std::vector<std::string>& abilities() const { return waiting_room_.abilities(); }
 
  private:

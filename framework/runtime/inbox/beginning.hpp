@@ -43,6 +43,10 @@ class Beginning {
   /// True for a republished event from before the participant subscribed. Call it on the thread that notes.
   [[nodiscard]] bool predates(const Delivery& delivery) const;
 
+  /// The broker has lost events that will be published again, so no aggregate begins with a gap meanwhile.
+  void expect_lost_events(bool expects) { expects_lost_events_ = expects; }
+  [[nodiscard]] bool expects_lost_events() const { return expects_lost_events_; }
+
   enum class Answer {
     here,      ///< what is older was published before the participant listened
     not_yet,   ///< something older may still come; ask again
@@ -62,6 +66,7 @@ class Beginning {
   std::atomic<std::uint32_t> partitions_;
   std::map<std::string, std::string> since_;  ///< by consumer
   bool noted_ = false;
+  std::atomic<bool> expects_lost_events_ = false;
 };
 
 }  // namespace quadrille::runtime

@@ -171,7 +171,7 @@ JobPtr WaitingRoom::after_gap(const WaitingMessage& message, bool may_begin) {
   // The older message may wait or run for longer than that, and the broker knows whether it is still unacknowledged.
   switch (beginning_.ask(message)) {
     case Beginning::Answer::here:
-      if (may_begin) return job;
+      if (may_begin && !beginning_.expects_lost_events()) return job;
       break;
     case Beginning::Answer::not_yet:
       context.log.info("still waiting for an older version", job->about.log);

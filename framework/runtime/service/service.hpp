@@ -46,6 +46,8 @@ class Service {
   [[nodiscard]] int metrics_port() const { return metrics_port_; }
 
   [[nodiscard]] HealthMonitor& health() { return vitals_->health(); }
+  /// See Beginning::expect_lost_events().
+  void expect_lost_events(bool expects) { loops_->dispatcher().beginning().expect_lost_events(expects); }
   [[nodiscard]] std::string import_failure() { return loops_->dispatcher().import_failure(); }
   [[nodiscard]] std::string webhook_failure() {
     return loops_->notices().health().failure(loops_->engine().context().clock.now());

@@ -200,14 +200,14 @@ TEST_F(StoredRows, PendingMessagesKeepWhatTheyWaitFor) {
             "retry|s:Charge\n");
 }
 
-TEST_F(StoredRows, HousekeepingDeletesOnlyTheOldMessagesThatAreKeptForANewerVersion) {
+TEST_F(StoredRows, HousekeepingKeepsTheMessagesForANewerVersion) {
   rows(R"(
     INSERT INTO quadrille.waiting (consumer, message_id, category, key, version, state, reason, attempts, due_at, subject, headers,
                                    payload, left_type, kind, since)
     SELECT 'till', kind, '', '', 0, 1, '', 0, now(), '', '', '', 'T', kind, now() - interval '1 year'
     FROM unnest(ARRAY['event', 'import', 'item', 'aside', 'follower']) AS kind)");
   store().maintain();
-  EXPECT_EQ(rows("SELECT kind FROM quadrille.waiting ORDER BY 1"), "aside\nfollower\nitem\n");
+  EXPECT_EQ(rows("SELECT kind FROM quadrille.waiting ORDER BY 1"), "aside\nevent\nfollower\nimport\nitem\n");
 }
 
 }  // namespace

@@ -185,6 +185,26 @@ TEST_F(BrokerLoss, CommandRepairsADeletedStream) {
   expect_command_repairs("stream EVT is missing");
 }
 
+TEST_F(BrokerLoss, PublishersSendEventsAgainThatHaveExpiredUnread) {
+  prepare_restricted();
+  launch();
+  sell(3);
+  expect_each_charged_once();
+  await_checkpoints();
+  halt("till");
+  sell(5);
+  edit_stream({{"max_age", 1'000'000'000}, {"duplicate_window", 1'000'000'000}});
+  ASSERT_TRUE(in_time([&] { return nats("STREAM.INFO.EVT")["state"]["messages"] == 0; }));
+  edit_stream({{"max_age", 0}});
+  halt("desk");
+  launch("till");
+  EXPECT_TRUE(reports("till", "not all publishers have sent those events again"));
+
+  launch("desk");
+  expect_each_charged_once();
+  EXPECT_TRUE(in_time([&] { return count("identity WHERE stream_alarm = ''") == 1; }));
+}
+
 TEST_F(BrokerLoss, CommandRepairsAPurgedStreamAlsoAfterAnInterruption) {
   prepare_with({});
   sell_and_stop();

@@ -190,11 +190,6 @@ std::vector<Mutation> data_and_care() {
              {"LEGACY", {"legacy.>"}, v1::BrokerStream::LIMITS, {}, std::chrono::seconds(5), {"s.proto", 1, 1}});
          return true;
        }},
-      {"QDR191",
-       [](Model& model, const SagaPlan&) {
-         model.sagas.front().deadline = std::chrono::hours(24 * 30);
-         return true;
-       }},
       {"QDR192",
        [](Model& model, const SagaPlan& plan) {
          participant(model, plan.retriable.front())

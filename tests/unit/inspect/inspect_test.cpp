@@ -60,12 +60,12 @@ TEST_F(Broker, WithAWorkQueueThrowsHistoryAway) {
   EXPECT_THAT(codes(), ElementsAre("QDR193"));
 }
 
-TEST_F(Broker, WithAShortWindowOrAgeLosesWhatIsNeeded) {
+TEST_F(Broker, NeedsItsDuplicateWindowButNoLongAge) {
   stream_["duplicate_window"] = 1'000'000'000;
   EXPECT_THAT(codes(), ElementsAre("QDR190"));
   stream_["duplicate_window"] = 600'000'000'000;
   stream_["max_age"] = 3'600'000'000'000;
-  EXPECT_THAT(codes(), ElementsAre("QDR191"));
+  EXPECT_THAT(codes(), ElementsAre()) << "its participants ask for expired events again";
 }
 
 TEST_F(Broker, WithASecondStreamKeepsEventsTwice) {

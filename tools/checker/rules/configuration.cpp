@@ -39,10 +39,11 @@ void events_that_vanish_too_soon(const Context& context, const BrokerStream& str
   const auto runs_here = [&](Graph::Node step) {
     return !graph.model().find_participant(graph.step(step).participant)->external;
   };
-  // A participant copies an external event into its own store when it arrives.
+  // A participant copies an external event into its own store when it arrives, and asks for an expired one of another
+  // participant again.
   const auto is_needed = [&](Graph::Node node) {
-    return keeps(stream, graph.event(node)) && (graph.event(node).subject.empty() || graph.next(node).empty() ||
-                                                !std::ranges::all_of(graph.next(node), runs_here));
+    const bool is_unread = !graph.event(node).subject.empty() && graph.next(node).empty();
+    return keeps(stream, graph.event(node)) && (is_unread || !std::ranges::all_of(graph.next(node), runs_here));
   };
   for (const auto& saga : context.sagas) {
     const auto* declared = saga.saga().declared;
@@ -52,25 +53,6 @@ void events_that_vanish_too_soon(const Context& context, const BrokerStream& str
          "stream " + stream.name + " retains events for " + duration_text(stream.max_age) + ", but saga " +
              saga.saga().name + " may take " + duration_text(declared->deadline),
          "retain events longer than the longest saga, including manual repairs");
-  }
-}
-
-/// QDR191 for the framework's own stream, unless a contract declares its retention.
-void saga_longer_than_events_are_kept(const Context& context) {
-  if (std::ranges::count(context.graph.model().streams, Topology{}.stream, &BrokerStream::name) > 0) return;
-  for (const auto& saga : context.sagas) {
-    const auto* declared = saga.saga().declared;
-    const Topology usual;
-    if (declared == nullptr || declared->deadline <= usual.max_age ||
-        std::ranges::none_of(saga.events(),
-                             [&](Graph::Node node) { return context.graph.event(node).subject.empty(); }))
-      continue;
-    context.add("QDR191", Severity::error, {saga.saga().starts.front()},
-                "stream " + usual.stream + " retains events for " + duration_text(usual.max_age) + ", but saga " +
-                    saga.saga().name + " may take " + duration_text(declared->deadline),
-                "raise the stream's max_age on the server, and declare it with option (quadrille.v1.broker_stream) = "
-                "{ name: \"EVT\", subject: \"evt.>\", max_age: { seconds: ... } }; or shorten the deadline",
-                {}, saga.saga().name);
   }
 }
 
@@ -104,7 +86,6 @@ void check_configuration(const Context& context) {
     short_duplicate_window(context, stream);
     events_that_vanish_too_soon(context, stream);
   }
-  saga_longer_than_events_are_kept(context);
   gives_up_silently(context);
 }
 

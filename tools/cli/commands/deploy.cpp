@@ -8,6 +8,7 @@
 #include "contract/topology.hpp"
 #include "jetstream/jetstream_broker.hpp"
 #include "operations/deploy/external_contracts.hpp"
+#include "operations/deploy/misread_events.hpp"
 #include "operations/deploy/repartition.hpp"
 #include "operations/deploy/worker_process.hpp"
 #include "quadrille/error.hpp"
@@ -44,6 +45,11 @@ int run(const DeployOptions& options) {
   const bool sets_layout = options.layout != Layout{0, 0};
   if (sets_layout) deploy::continue_in_worker_process();  // before a connection starts threads
   const auto broker = jetstream::connect(options.nats);
+  if (const auto fault = deploy::misread_events(options.nats, contracts); !fault.empty()) {
+    std::cerr << "error QDR173: these contracts would misread stored events, because " << fault
+              << "; restore that field, and give a new one another name and number\n";
+    return 1;
+  }
   Topology all{.replicas = options.replicas, .from_message = options.from_message, .begin_with_young_stream = true};
   // A participant in another language may lack `external: true`, and count on 16 consumers.
   const auto if_new = options.is_project || options.layout.partitions == 1 ? initial_layout : Layout{};

@@ -142,6 +142,8 @@ class Judge {
       add("QDR190", Severity::warning, {}, name,
           "stream " + name + " detects duplicates for " + duration_text(window) + " only",
           "set duplicate_window to two minutes or more");
+    // Participants on the framework ask each other for events that have expired.
+    if (std::ranges::none_of(graph_.model().participants, &contract::Participant::external)) return;
     const auto age = time_in(config, "max_age");
     for (const auto& saga : sagas)
       if (age.count() > 0 && saga.declared != nullptr && saga.declared->deadline > age)
