@@ -26,7 +26,7 @@ void compensation_of_another_saga(const Context& context) {
                std::ranges::any_of(context.sagas, [&](const SagaFlow& other) { return !other.outside(step); });
       };
       if (done.empty() || !std::ranges::all_of(done, is_elsewhere)) continue;
-      context.add("QDR126", Severity::warning, {undo, done.front()},
+      context.add("QDR126", Severity::error, {undo, done.front()},
                   graph.label(undo) + " finds nothing to undo in saga " + saga.saga().name + ", because " +
                       graph.label(done.front()) + " belongs to another saga",
                   "give this saga a RETRIABLE step of its own, which reads the earlier event from its state", {},
@@ -80,7 +80,7 @@ void field_lost_without_the_step(const Context& context, const SagaFlow& saga, G
           return compensation_of(graph, graph.step(step)) == next && emits_field(graph, step, field.name);
         };
         if (!is_key && std::ranges::none_of(saga.steps(), needs_it)) continue;
-        context.add("QDR126", Severity::warning, {undo, next},
+        context.add("QDR126", Severity::error, {undo, next},
                     graph.label(next) + " gets no " + field.name + " from " + event.short_name + " when " +
                         graph.label(undo) + " has nothing to undo",
                     is_key ? "add " + field.name + " to each trigger of " + graph.step(undo).name
@@ -97,7 +97,7 @@ void result_without_the_step(const Context& context, const SagaFlow& saga, Graph
   const auto& graph = context.graph;
   const auto& step = graph.step(undo);
   const auto warn = [&](Graph::Node next, const std::string& what, const std::string& hint) {
-    context.add("QDR126", Severity::warning, {undo, next},
+    context.add("QDR126", Severity::error, {undo, next},
                 graph.label(next) + what + " when " + graph.label(undo) + " has nothing to undo", hint, {},
                 saga.saga().name);
   };
@@ -160,27 +160,28 @@ void overtaking_compensation(const Context& context, const SagaFlow& saga, Graph
   if (saga.reaches(undo, done) && contract::undo_loop(graph.model(), graph.step(undo)) !=
                                       contract::undo_loop(graph.model(), graph.step(undo), false))
     context.add(
-        "QDR126", Severity::warning, {undo, done},
+        "QDR126", Severity::error, {undo, done},
         graph.label(undo) + " cannot stop the next round of " + graph.label(done) +
             " when it is triggered from outside their loop, because its program does not see that loop",
         "declare the participants of the loop and of that trigger in one file, or arm the timeout in each round", {},
         saga.saga().name);
   if (saga.reaches(undo, done) && cannot_leave_its_loop(saga, done, undo))
     context.add(
-        "QDR126", Severity::warning, {undo, done},
+        "QDR126", Severity::error, {undo, done},
         graph.label(undo) + " cannot stop the next round of " + graph.label(done) +
             " when it is triggered from outside their loop",
         "give " + graph.step(undo).name + " a first alternative that leaves the loop, or arm the timeout in each round",
         {}, saga.saga().name);
   if (!contract::have_same_key(graph.model(), graph.step(done), graph.step(undo)))
-    context.add("QDR126", Severity::warning, {undo, done},
+    context.add("QDR126", Severity::error, {undo, done},
                 graph.label(undo) + " may run before " + graph.label(done) +
                     " and names its aggregate by another field, so it has to wait for that step",
                 "give both steps the same option `key`, and add that field to their triggers", {}, saga.saga().name);
 }
 
 /// QDR110: an event wins against a step that the saga needs, and nothing follows it.
-void decision_that_leads_nowhere(const Context& context, const SagaFlow& saga, Graph::Node winner, Graph::Node loser) {
+void decision_that_leads_nowhere(const Context& context, const SagaFlow& saga, Graph::Node winner, Graph::Node loser,
+                                 Severity severity) {
   const auto& graph = context.graph;
   const auto& step = graph.step(winner);
   if (step.kind == v1::OBSERVER || graph.step(loser).kind == v1::OBSERVER || step.outcomes.size() != 1) return;
@@ -195,7 +196,7 @@ void decision_that_leads_nowhere(const Context& context, const SagaFlow& saga, G
     // Another rule reports an event that is not public and has no consumer.
     if (!event.is_public || !event.roles.empty() || step.leaves_open(event)) continue;
     if (std::ranges::any_of(graph.next(node), goes_on) || std::ranges::any_of(graph.next(winner), goes_on)) continue;
-    context.add("QDR110", Severity::warning, {winner, node},
+    context.add("QDR110", severity, {winner, node},
                 graph.label(winner) + " wins against " + graph.label(loser) + " with " + event.short_name +
                     ", and nothing follows",
                 history::generated(graph, winner)
@@ -238,7 +239,7 @@ void compensation_beside_its_loop(const Context& context, const SagaFlow& saga, 
       if (saga.outside(branch) || graph.step(branch).timeout || !graph.step(branch).continues.empty()) continue;
       if (!leads_only_to_compensation(saga, branch, done, undo)) continue;
       return context.add(
-          "QDR126", Severity::warning, {undo, done},
+          "QDR126", Severity::error, {undo, done},
           graph.label(event) + " leads to " + graph.label(undo) + " and, beside it, to another run of " +
               graph.label(done) + ", so the compensation can prevent or undo that run too",
           "begin the next round with an event of " + graph.step(undo).name + ", or leave the loop before it runs", {},
@@ -266,13 +267,13 @@ void rival_of_a_repeated_pivot(const Context& context, const SagaFlow& saga, Gra
     const auto& event = graph.event(node);
     if (step.leaves_open(event) && is_per_round &&
         !contract::round_ending_events(graph.model(), step, graph.step(rival)).contains(event.name))
-      context.add("QDR110", Severity::warning, {pivot, node},
+      context.add("QDR110", Severity::error, {pivot, node},
                   graph.label(rival) + " can still run after " + event.short_name + ", and both begin a round of " +
                       graph.label(pivot),
                   "remove " + event.short_name + " from the leaves_open of " + step.name, {}, saga.saga().name);
     const bool wins_for_good = !step.leaves_open(event) && std::ranges::count(step.continues, event.name) == 0;
     if (wins_for_good && !is_per_round && !saga.reaches(node, rival))
-      context.add("QDR110", Severity::warning, {pivot, node},
+      context.add("QDR110", Severity::error, {pivot, node},
                   graph.label(pivot) + " wins against " + graph.label(rival) + " with " + event.short_name +
                       ", although the two compete again",
                   "if that event decides nothing, add leaves_open: \"" + event.short_name + "\" to " + step.name +
@@ -294,7 +295,7 @@ void rivals_on_two_aggregates(const Context& context, const SagaFlow& saga, Grap
   if (one.key.empty() && other.key.empty()) return;
   if (contract::have_same_key(graph.model(), one, other)) return;
   context.add(
-      "QDR160", Severity::warning, {rival, pivot},
+      "QDR160", Severity::error, {rival, pivot},
       graph.label(rival) + " names its aggregate by another field than " + graph.label(pivot) + ", so both can win",
       "give both steps the same option `key`, and add that field to their triggers", {}, saga.saga().name);
 }
@@ -314,7 +315,7 @@ void command_without_a_reply(const Context& context, const SagaFlow& saga, Graph
     const bool is_a_reply = event.failure && std::ranges::count(step.emits(), name) > 0;
     if (other.leaves_open(event) || is_a_reply) continue;
     return context.add(
-        "QDR139", Severity::warning, {commanded, rival},
+        "QDR139", Severity::error, {commanded, rival},
         graph.label(commanded) + " gives its orchestrator no reply after " + graph.label(rival) + " has won with " +
             event.short_name,
         undoes ? "remove the settles between the two, and let " + other.name + " undo nothing but holds"
@@ -323,15 +324,10 @@ void command_without_a_reply(const Context& context, const SagaFlow& saga, Graph
   }
 }
 
-/// Which of the decisions that lead nowhere are reported.
-enum class Stalls : std::uint8_t {
-  possible,
-  certain,  ///< only those against a step without which the saga cannot complete
-};
-
-void check_race(const Context& context, const SagaFlow& saga, Graph::Node winner, Graph::Node loser, Stalls stalls) {
+void check_race(const Context& context, const SagaFlow& saga, Graph::Node winner, Graph::Node loser) {
   if (context.graph.step(loser).is_commanded) return;
-  if (stalls == Stalls::possible || is_needed(saga, loser)) decision_that_leads_nowhere(context, saga, winner, loser);
+  decision_that_leads_nowhere(context, saga, winner, loser,
+                              is_needed(saga, loser) ? Severity::error : Severity::warning);
 }
 
 void check_compensations(const Context& context, const SagaFlow& saga) {
@@ -356,42 +352,39 @@ bool leads_to_an_end(const SagaFlow& saga, Graph::Node step) {
 }
 
 /// The races of timers in which no pivot takes part.
-void check_timers(const Context& context, const SagaFlow& saga, Stalls stalls) {
+void check_timers(const Context& context, const SagaFlow& saga) {
   const auto& graph = context.graph;
   for (const auto timer : saga.steps()) {
     if (!graph.step(timer).timeout || graph.step(timer).kind == v1::PIVOT) continue;
     for (const auto rival : saga.steps()) {
       if (rival == timer || graph.step(rival).kind == v1::PIVOT) continue;
-      if (saga.settle_each_other(timer, rival) && leads_to_an_end(saga, rival))
-        check_race(context, saga, timer, rival, stalls);
+      if (saga.settle_each_other(timer, rival) && leads_to_an_end(saga, rival)) check_race(context, saga, timer, rival);
     }
   }
 }
 
-void check_pivots(const Context& context, const SagaFlow& saga, Stalls stalls) {
+void check_pivots(const Context& context, const SagaFlow& saga) {
   for (const auto pivot : saga.steps_of(v1::PIVOT))
     for (const auto rival : saga.steps()) {
       if (rival == pivot || !saga.settle_each_other(pivot, rival)) continue;
-      check_race(context, saga, pivot, rival, stalls);
-      check_race(context, saga, rival, pivot, stalls);
+      check_race(context, saga, pivot, rival);
+      check_race(context, saga, rival, pivot);
       rival_of_a_repeated_pivot(context, saga, pivot, rival);
       rivals_on_two_aggregates(context, saga, pivot, rival);
     }
 }
 
-void find_unenforced(const Context& context, Stalls stalls) {
+}  // namespace
+
+void check_enforcement(const Context& context) {
   compensation_of_another_saga(context);
   for (const auto& saga : context.sagas) {
     check_compensations(context, saga);
     check_commanded_steps(context, saga);
-    check_timers(context, saga, stalls);
-    check_pivots(context, saga, stalls);
+    check_timers(context, saga);
+    check_pivots(context, saga);
   }
 }
-
-}  // namespace
-
-void check_enforcement(const Context& context) { find_unenforced(context, Stalls::possible); }
 
 bool is_harmed_by_overtaking(const SagaFlow& saga, Graph::Node done, Graph::Node undo) {
   const std::vector<SagaFlow> no_other_sagas;
@@ -407,8 +400,9 @@ std::vector<Finding> unsound_designs(const contract::Model& model) {
   for (const auto& view : views)
     if (view.nodes.size() <= SagaFlow::largest) flows.emplace_back(graph, view);
   std::vector<Finding> findings;
-  find_unenforced({graph, flows, findings}, Stalls::certain);
+  check_enforcement({graph, flows, findings});
   check_runaway_polls({graph, flows, findings});
+  std::erase_if(findings, [](const Finding& finding) { return finding.severity != Severity::error; });
   return findings;
 }
 
