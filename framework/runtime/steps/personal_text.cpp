@@ -4,6 +4,7 @@
 
 #include <google/protobuf/any.pb.h>
 #include <google/protobuf/text_format.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cctype>
@@ -123,6 +124,11 @@ std::string without_personal(std::string text, const google::protobuf::Message& 
   std::vector<std::string> texts;
   collect(message, false, texts);
   std::erase(texts, "");
+  // A difference or a request's body has the value as JSON.
+  for (const auto& personal : std::vector(texts)) {
+    const auto quoted = nlohmann::json(personal).dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+    if (quoted.size() > personal.size() + 2) texts.push_back(quoted.substr(1, quoted.size() - 2));
+  }
   std::ranges::sort(texts, std::ranges::greater{}, &std::string::size);  // a name may be part of an address
   for (const auto& personal : texts) hide(text, personal);
   return text;

@@ -14,6 +14,7 @@
 #include "replay/cases/collect.hpp"
 #include "replay/cases/debugger.hpp"
 #include "replay/cases/descriptors.hpp"
+#include "replay/cases/masked_text.hpp"
 #include "replay/cases/program.hpp"
 #include "replay/cases/tally.hpp"
 #include "replay/diagnosis.hpp"
@@ -158,8 +159,9 @@ std::vector<cases::Program> programs_to_debug(const DebugOptions& options, const
   return programs;
 }
 
-/// Prints a saga's reports, or with `only_findings` those that need attention. Returns its exit code.
-int print_rerun(const cases::SagaRerun& rerun, bool only_findings) {
+/// Prints a saga's reports, or among several sagas those that need attention. Returns its exit code.
+int print_rerun(const cases::SagaRerun& rerun, const DebugOptions& options) {
+  const bool only_findings = options.id.empty();
   int exit_code = 0;
   for (auto [program, report] : rerun.reports) {
     report.clear_standing();  // payloads may hold personal data
@@ -167,6 +169,7 @@ int print_rerun(const cases::SagaRerun& rerun, bool only_findings) {
     const int own = std::max({casefile::exit_code_of(report), why.empty() ? 0 : 2,
                               std::ranges::any_of(report.run(), needs_attention) ? 1 : 0});
     auto text = casefile::as_text(report) + (why.empty() ? "" : "  " + why + "\n");
+    if (!options.personal) text = cases::without_personal(std::move(text), rerun.saga, report);
     if (only_findings && own == 0) text.resize(text.find('\n') + 1);
     std::cout << (only_findings ? "" : "\n") << terminal::printable_lines(text) << std::flush;
     exit_code = std::max(exit_code, own);
@@ -206,7 +209,7 @@ std::optional<int> debug_with(const DebugOptions& options, const std::vector<cas
   const auto has_steps = [](const auto& one) { return !one.second.run().empty() || !one.second.could_not().empty(); };
   for (const auto& rerun : reruns) {
     if (std::ranges::any_of(rerun.reports, has_steps))
-      exit_code = std::max(exit_code.value_or(0), print_rerun(rerun, options.id.empty()));
+      exit_code = std::max(exit_code.value_or(0), print_rerun(rerun, options));
     else if (!programs.empty())
       std::cerr << terminal::printable(
                        (rerun.reports.empty() ? programs.front().path : rerun.reports.begin()->second.participant()) +
@@ -286,7 +289,7 @@ void add_debug(CLI::App& app, int& exit_code) {
       "Exit code: 1 a step fails or differs, 2 the saga was not found or not run, otherwise 0.\n"
       "For one saga without --program or --gdb, the rerun does not affect it.");
   command->add_option("id", options->id, std::string(saga_reference_help) + ", or a case file");
-  command->add_flag("--personal", options->personal, "Show personal data in the deciding step");
+  command->add_flag("--personal", options->personal, "Show personal data in the deciding step and in a rerun");
   command->add_option("--stream", options->stream, "Rerun the sagas of this stream, <aggregate>-<key>");
   add_window(*command, options->began, "Rerun the sagas started");
   options->scratch.add_to(*command);

@@ -1,6 +1,6 @@
 # Finds a saga, collects it and reruns it. `quadrille replay` needs only this part.
 quadrille_library(lookup
-  SOURCES collect.cpp descriptors.cpp expired_events.cpp frame_cache.cpp history_client.cpp program.cpp saga_finder.cpp
+  SOURCES collect.cpp descriptors.cpp expired_events.cpp frame_cache.cpp history_client.cpp masked_text.cpp program.cpp saga_finder.cpp
           saga_rerun.cpp scratch_server.cpp stream_windows.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::casefile quadrille::checker quadrille::traffic
