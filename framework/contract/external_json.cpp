@@ -63,12 +63,10 @@ std::string enum_words(std::string_view name) {
   return lower_case(words);
 }
 
-/// Whether the first value is named like RESULT_UNSPECIFIED. It stands for an unknown name.
+/// The first value is the one that Protobuf's style guide reserves for a missing meaning, such as RESULT_UNSPECIFIED.
 bool begins_with_placeholder(const google::protobuf::EnumDescriptor& type) {
-  constexpr std::array placeholders{"unspecified", "unknown", "undefined", "unrecogni", "unhandled", "unset", "not_set",
-                                    "invalid",     "ignore",  "default",   "other",     "none",      "_no_"};
-  const auto first = "_" + lower_case(std::string(type.value(0)->name())) + "_";
-  return std::ranges::any_of(placeholders, [&](const char* word) { return first.find(word) != std::string::npos; });
+  const auto first = "_" + lower_case(std::string(type.value(0)->name()));
+  return first.ends_with("_unspecified") || first.ends_with("_unknown");
 }
 
 /// The number is negative, so that it does not get a meaning in stored events when the enum gains its next value.

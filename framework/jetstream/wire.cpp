@@ -1,6 +1,7 @@
 #include "jetstream/wire.hpp"
 
 #include "core/envelope.hpp"
+#include "core/lower_case.hpp"
 #include "jetstream/translate.hpp"
 #include "quadrille/error.hpp"
 
@@ -28,7 +29,9 @@ std::size_t end_of_swallowed_name(std::string_view value) {
 
 void add_header(std::string_view name, std::string_view value, Message& message) {
   const auto end = end_of_swallowed_name(value);
-  message.headers[std::string(name)] = end == std::string_view::npos ? value : std::string_view();
+  // The CloudEvents binding for NATS ignores the case of its names.
+  const bool is_attribute = lower_case(std::string(name.substr(0, 3))) == "ce-";
+  message.headers[is_attribute ? lower_case(std::string(name)) : std::string(name)] = end == std::string_view::npos ? value : std::string_view();
   if (end == std::string_view::npos) return;
   const auto begin = value.find_first_not_of(' ', end + 1);
   add_header(value.substr(0, end), value.substr(std::min(begin, value.size())), message);

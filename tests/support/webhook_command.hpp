@@ -28,8 +28,10 @@ inline std::unique_ptr<google::protobuf::Message> webhook_command(const std::str
     enum_type { name: "PaymentResult" value [{ name: "RESULT_UNSPECIFIED" number: 0 },
       { name: "RESULT_SUCCEEDED" number: 1 }, { name: "RESULT_ON_HOLD" number: 2 }] }
     enum_type { name: "CardKind" value [{ name: "CARD_KIND_DEBIT" number: 0 }, { name: "CARD_KIND_CREDIT" number: 1 }] }
+    enum_type { name: "Fraud" value [{ name: "FRAUD_NONE" number: 0 }, { name: "FRAUD_STOLEN_CARD" number: 1 }] }
     message_type {
       name: "Hook"
+      field { number: 90 name: "fraud" type: TYPE_ENUM type_name: "Fraud" }
       field { number: 1 name: "order_id" json_name: "reference_id" type: TYPE_STRING }
       field { number: 2 name: "total" json_name: "gross" type: TYPE_INT64 }
       field { number: 3 name: "id" json_name: "own_id" type: TYPE_STRING }

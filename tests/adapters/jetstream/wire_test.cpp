@@ -75,5 +75,16 @@ TEST(NatsWire, HeaderThatAnEmptyOneHasSwallowedIsRestored) {
             (HeaderMap{{"b", "1 2"}, {"c", "4"}}));
 }
 
+TEST(NatsWire, IgnoresTheCaseOfCloudEventsNames) {
+  nats_Open(-1);
+  const auto event = support::happened("a", 3);
+  auto message = to_message(event);
+  for (const auto& [name, value] : std::exchange(message.headers, {}))
+    message.headers[name.starts_with("ce-") ? "CE-" + name.substr(3) : name] = value;
+  Event read;
+  event_from_nats(to_nats(message).get(), read);
+  EXPECT_EQ(read, event);
+}
+
 }  // namespace
 }  // namespace quadrille::jetstream

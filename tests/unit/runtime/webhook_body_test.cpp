@@ -47,6 +47,7 @@ TEST(WebhookFields, AnEnumNeedsNoPrefix) {
 TEST(WebhookFields, AnUnknownEnumNameNeverGetsAMeaning) {
   expect_webhook("result=hold", "");
   expect_webhook(R"({"kinds": [""]})", "kinds: CARD_KIND_DEBIT");  // an empty text stands for the default
+  expect_webhook("fraud=stolen_identity", "fraud: -1");            // and not FRAUD_NONE
   expect_webhook("kinds=prepaid&kinds=credit", "kinds: [-1, CARD_KIND_CREDIT]");
   expect_webhook(R"({"parts": [{"kinds": ["prepaid"]}]})", "parts { kinds: -1 }");
   expect_webhook(R"({"verdict": "held", "verdicts": {"a": "held", "b": "failed"}})",
