@@ -9,6 +9,7 @@
 #include "postgres/replication/tailing_source.hpp"
 #include "quadrille/error.hpp"
 #include "quadrille/routes.hpp"
+#include "runtime/commands/callers.hpp"
 #include "runtime/config/settings.hpp"
 #include "runtime/config/tracing.hpp"
 #include "runtime/outbox/polling_source.hpp"
@@ -168,7 +169,8 @@ void refuse_start_by_tool() {
 
 }  // namespace
 
-Edge app::with_routes(const Participant& participant, Edge edge) {
+Edge app::with_routes(const Participant& participant, Edge edge, const std::string& http_caller) {
+  if (!http_caller.empty() && http_caller != runtime::no_caller) edge.note_caller_header();
   if (const auto* routes = dynamic_cast<const Routes*>(&participant)) routes->add_routes(edge);
   return edge;
 }

@@ -109,6 +109,9 @@ class Edge {
     };
   }
 
+  /// Whether the setting `http-caller` names a header. It lets a program run without its proxy during development.
+  [[nodiscard]] bool knows_callers() const { return knows_callers_; }
+
   /// Any caller may use the routes at `path`, unless access() refuses them. With the setting `http-caller`, a route needs
   /// this, caller_field() or access(), or the service does not start.
   void open_to_all(std::string path) { callers_.open_paths.insert(std::move(path)); }
@@ -170,6 +173,7 @@ class Edge {
   };
   [[nodiscard]] const std::vector<NoticeRoute>& notices() const { return notices_; }
   [[nodiscard]] const Callers& callers() const { return callers_; }
+  void note_caller_header() { knows_callers_ = true; }
   /// @endcond
   [[nodiscard]] const std::vector<CommandRoute>& commands() const { return commands_; }
   [[nodiscard]] const std::vector<ViewRoute>& views() const { return views_; }
@@ -195,6 +199,7 @@ class Edge {
   EndEvents end_events_;
   std::vector<NoticeRoute> notices_;
   Callers callers_;
+  bool knows_callers_ = false;
 };
 
 }  // namespace quadrille

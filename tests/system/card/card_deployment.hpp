@@ -151,7 +151,6 @@ class CardDeployment : public ::testing::Test {
   std::unique_ptr<embedded::NatsServer> nats_;
   std::list<Instance> instances_;
 
- private:
   [[nodiscard]] std::string file(const std::string& name) const { return '"' + (production_ / name).string() + '"'; }
   void append(const std::string& user, const std::string& lines) const {
     std::ofstream(production_ / (user + ".conf"), std::ios::app) << lines << "\n";

@@ -19,6 +19,41 @@ httplib::Result place_card_order(httplib::Client client, int number) {
   return client.Post("/orders", {{"Idempotency-Key", id}}, order.dump(), "application/json");
 }
 
+TEST_F(CardDeployment, ACustomerReachesOnlyHerOwnOrders) {
+  command({"migrate", "--database-url", owner()});
+  command({"deploy"});
+  const auto settings = production_ / "order.conf";
+  replace(settings, std::regex_replace(content(settings), std::regex("\nhttp-caller = .*"), ""));
+  append("order", "http-caller = X-User");
+  const int port = start("order").port;
+  const auto as = [&](const std::string& customer) {
+    httplib::Client client("127.0.0.1", port);
+    client.set_default_headers({{"X-User", customer}, {"Prefer", "wait=1"}});
+    return client;
+  };
+  const auto cancel = [&](const std::string& customer) {
+    return as(customer).Post("/orders/cancel", {{"Idempotency-Key", "c"}}, R"({"order_id": "order-1"})",
+                             "application/json");
+  };
+  EXPECT_EQ(place_card_order(as("ada"), 1)->status, 201);
+  EXPECT_EQ(place_card_order(as("bob"), 2)->status, 400) << "on her account";
+  EXPECT_THAT(as("ada").Get("/orders")->body, ::testing::HasSubstr("order-1"));
+  EXPECT_THAT(as("bob").Get("/orders")->body, ::testing::Not(::testing::HasSubstr("order-1")));
+  EXPECT_EQ(cancel("bob")->status, 404);
+  EXPECT_EQ(cancel("ada")->status, 202);
+}
+
+TEST_F(CardDeployment, RefusesToDeployARenumberedField) {
+  command({"migrate", "--database-url", owner()});
+  command({"deploy"});
+  EXPECT_EQ(place_card_order(httplib::Client("127.0.0.1", start("order").port), 1)->status, 201);
+  const auto contract = production_.parent_path() / "contracts/card.proto";
+  replace(contract, std::regex_replace(content(contract), std::regex("uint32 cents = 4"), "uint32 cents = 9"));
+  Answer answer;
+  EXPECT_TRUE(embedded::await([&] { return (answer = attempt({"deploy"})).exit_code == 1; }, patience));
+  EXPECT_THAT(answer.output, ::testing::HasSubstr("cents had the number 4 and now has 9"));
+}
+
 TEST_F(CardDeployment, FailsNoRequestWhileInstancesAndSecretsAreReplaced) {
   command({"migrate", "--database-url", owner()});
   command({"deploy"});
