@@ -1,5 +1,6 @@
 #include "core/hex.hpp"
 #include "core/time_text.hpp"
+#include "core/utf8.hpp"
 #include "quadrille/sql.hpp"
 
 #include <chrono>
@@ -24,6 +25,17 @@ std::optional<Instant> read_time(const std::string& text) {
   const auto seconds = std::chrono::floor<std::chrono::seconds>(*time);
   const auto nanos = std::chrono::nanoseconds(*time - seconds).count();
   return Instant{seconds.time_since_epoch().count(), static_cast<std::int32_t>(nanos)};
+}
+
+std::string string_parameter(std::string text) {
+  const bool reads_alike = is_text(text) && text.find('\\') == std::string::npos;
+  return reads_alike ? std::move(text) : std::string(maybe_bytes) + text;
+}
+
+void require_no_nul(std::string_view text) {
+  if (text.find('\0') != std::string_view::npos)
+    throw Error(Disposition::park, "an SQL parameter contains a NUL byte; store binary data as bytea",
+                ReasonClass::technical);
 }
 
 std::string write_bytea(std::string_view bytes) { return "\\x" + hex_encode(bytes); }

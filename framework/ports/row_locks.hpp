@@ -38,6 +38,11 @@ class RowLocks {
 
   /// Waits for the other transactions that have taken this turn.
   virtual void take_turn(const std::string& /*name*/) {}
+  /// The same without waiting. False if another transaction has it.
+  [[nodiscard]] virtual bool try_turn(const std::string& name) {
+    take_turn(name);
+    return true;
+  }
   /// Identifies what is committed now.
   [[nodiscard]] virtual std::string snapshot() { return {}; }
   /// Whether another transaction may have committed one of these row versions after the snapshot.

@@ -41,10 +41,11 @@ std::vector<Rows> CallerTransaction::exchange(std::span<const Command> commands)
   std::vector<Rows> answers;
   for (const auto& command : commands) {
     SqlRow parameters;
-    for (const auto& parameter : command.parameters)
-      parameters.push_back(command.statement == nullptr && parameter.bytes() == sql_null
-                               ? std::nullopt
-                               : std::optional(sql_detail::parameter(parameter.text())));
+    for (const auto& parameter : command.parameters) {
+      const bool is_null = command.statement == nullptr && parameter.bytes() == sql_null;
+      const auto& text = parameters.emplace_back(is_null ? std::nullopt : std::optional(parameter.text()));
+      if (text) sql_detail::require_no_nul(*text);
+    }
     answers.push_back(
         as_result(execute_(command.statement == nullptr ? command.text : command.statement->text, parameters)));
   }

@@ -75,6 +75,11 @@ void PostgresRowLocks::take_turn(const std::string& name) {
   transaction_.step_sql(postgres::take_turn.text, std::span(&name, 1));
 }
 
+bool PostgresRowLocks::try_turn(const std::string& name) {
+  const auto* statement = "SELECT pg_catalog.pg_try_advisory_xact_lock(pg_catalog.hashtextextended($1, 2))";
+  return transaction_.step_sql(statement, std::span(&name, 1)).at(0).at(0) == "t";
+}
+
 std::string PostgresRowLocks::snapshot() {
   return session_.run(within_step("SELECT txid_current_snapshot()")).text(0, 0);
 }

@@ -10,6 +10,7 @@ class PostgresRowLocks final : public RowLocks {
   PostgresRowLocks(Transaction& transaction, Session& session) : transaction_(transaction), session_(session) {}
 
   void take_turn(const std::string& name) override;
+  [[nodiscard]] bool try_turn(const std::string& name) override;
   [[nodiscard]] std::string snapshot() override;
   [[nodiscard]] bool is_any_newer(std::span<const std::string> versions, const std::string& snapshot) override;
   [[nodiscard]] bool has_commits_since(const std::string& snapshot) override;

@@ -4,6 +4,7 @@
 #include "ports/quantities.hpp"
 #include "postgres/translate.hpp"
 #include "quadrille/sql.hpp"
+#include "quadrille/sql_types.hpp"
 
 #include <libpq-fe.h>
 
@@ -50,12 +51,28 @@ std::int64_t Rows::number(std::size_t row, std::size_t column) const { return pa
 
 std::uint64_t Rows::count(std::size_t row, std::size_t column) const { return parse<std::uint64_t>(view(row, column)); }
 
+namespace {
+
+/// Of the built-in arrays, only this one has semicolons between its elements.
+constexpr Oid box_array_type = 1020;
+
+/// A step's reader gets no types, so every array reaches it in one form.
+void separate_by_commas(std::optional<std::string>& array) {
+  if (const auto elements = array ? sql_detail::array_elements(*array, ';') : std::nullopt)
+    array = sql_detail::write_array(*elements);
+}
+
+}  // namespace
+
 std::vector<SqlRow> Rows::to_sql_rows() const {
   const auto columns = static_cast<std::size_t>(PQnfields(result_.get()));
   std::vector<SqlRow> rows(size());
   for (std::size_t row = 0; row < rows.size(); ++row)
     for (std::size_t column = 0; column < columns; ++column)
       rows[row].push_back(is_null(row, column) ? std::nullopt : std::optional(text(row, column)));
+  for (std::size_t column = 0; column < columns; ++column)
+    if (PQftype(result_.get(), static_cast<int>(column)) == box_array_type)
+      for (auto& row : rows) separate_by_commas(row[column]);
   return rows;
 }
 

@@ -73,6 +73,7 @@ quadrille_library(runtime
     engine/step_session.cpp
     engine/step_transaction.cpp
     engine/timer_retry.cpp
+    engine/uncounted_runs.cpp
     exports/exporter.cpp
     exports/exports.cpp
     fencing/lease_keeper.cpp
@@ -112,6 +113,7 @@ quadrille_library(runtime
     steps/hand.cpp
     steps/hop_count.cpp
     steps/join.cpp
+    steps/parameter_types.cpp
     steps/part.cpp
     steps/patience.cpp
     steps/personal_text.cpp

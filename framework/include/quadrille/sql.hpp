@@ -58,6 +58,16 @@ struct Instant {
 [[nodiscard]] std::string write_time(Instant time);
 /// Reads PostgreSQL's ISO style. A time without a zone is UTC.
 [[nodiscard]] std::optional<Instant> read_time(const std::string& text);
+/// Begins a parameter that a bytea would not read as the same bytes. The runtime asks the server for its type.
+inline constexpr std::string_view maybe_bytes{"\0BYTES\0", 7};
+/// The parameter for a string, or for the text of an array of strings.
+[[nodiscard]] std::string string_parameter(std::string text);
+/// Throws Error(park), because PostgreSQL's text cannot hold that byte.
+void require_no_nul(std::string_view text);
+/// A parameter as the step has given it.
+[[nodiscard]] inline std::string_view unmarked(std::string_view parameter) {
+  return parameter.substr(parameter.starts_with(maybe_bytes) ? maybe_bytes.size() : 0);
+}
 [[nodiscard]] std::string write_bytea(std::string_view bytes);
 [[nodiscard]] std::optional<std::string> read_bytea(std::string_view text);
 
@@ -133,23 +143,37 @@ namespace sql_detail {
 template <class Value>
 concept Optional = std::same_as<Value, std::optional<typename Value::value_type>>;
 
+/// A string, or an optional value or an array of strings. Protobuf's `bytes` is a string too.
+template <class Value>
+constexpr bool holds_strings() {
+  if constexpr (std::convertible_to<const Value&, std::string_view>)
+    return true;
+  else if constexpr (Optional<Value> || requires { SqlType<Value>::is_array; })
+    return holds_strings<typename Value::value_type>();
+  else
+    return false;
+}
+
+/// Nothing for NULL.
+template <class Value>
+std::optional<std::string> text_of(const Value& value) {
+  if constexpr (std::same_as<Value, std::nullopt_t> || std::same_as<Value, std::nullptr_t>)
+    return std::nullopt;
+  else if constexpr (Optional<Value>)
+    return value ? text_of(*value) : std::nullopt;
+  else if constexpr (std::convertible_to<const Value&, std::string_view>)
+    return std::string(std::string_view(value));
+  else
+    return text_of(SqlType<Value>::write(value));
+}
+
 template <class Value>
 std::string parameter(const Value& value) {
-  if constexpr (std::same_as<Value, std::nullopt_t> || std::same_as<Value, std::nullptr_t>) {
-    return std::string(sql_null);
-  } else if constexpr (Optional<Value>) {
-    return value ? parameter(*value) : std::string(sql_null);
-  } else if constexpr (std::convertible_to<const Value&, std::string_view>) {
-    const std::string_view text = value;
-    if (text.find('\0') != std::string_view::npos)
-      throw Error(Disposition::park,
-                  "an SQL parameter contains a NUL byte; pass binary data as std::vector<std::byte>, or with bytea() "
-                  "of quadrille/sql_types.hpp",
-                  ReasonClass::technical);
-    return std::string(text);
-  } else {
-    return parameter(SqlType<Value>::write(value));
-  }
+  auto text = text_of(value);
+  if (!text) return std::string(sql_null);
+  if (holds_strings<Value>()) return string_parameter(std::move(*text));
+  require_no_nul(*text);
+  return std::move(*text);
 }
 
 template <class Value>

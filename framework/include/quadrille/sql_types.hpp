@@ -1,8 +1,8 @@
 #pragma once
 
-/// Further types for Step::query(): arrays, and bytes as bytea.
+/// Further types for Step::query(): arrays, and the bytes of a bytea column.
 ///
-///     step.query("INSERT INTO parcels VALUES ($1, $2)", order.items(), quadrille::bytea(order.label()));
+///     step.query("INSERT INTO parcels VALUES ($1, $2)", order.items(), order.label());
 ///     step.query<std::vector<std::string>, quadrille::Bytea>("SELECT items, label FROM parcels");
 #include "quadrille/sql.hpp"  // IWYU pragma: export
 
@@ -17,22 +17,11 @@
 
 namespace quadrille {
 
-/// A bytea value in the type of Protobuf's `bytes`. A plain std::string is text, in which PostgreSQL reads backslashes
-/// as escapes.
+/// A bytea column in the type of Protobuf's `bytes`. As a plain std::string, the column has its hexadecimal text.
 struct Bytea {
   std::string bytes;
   friend bool operator==(const Bytea&, const Bytea&) = default;
 };
-
-/// A `bytes` field as a parameter.
-[[nodiscard]] inline Bytea bytea(std::string_view bytes) { return {std::string(bytes)}; }
-
-/// A `repeated bytes` field as a parameter of the type bytea[].
-[[nodiscard]] inline std::vector<Bytea> bytea(const google::protobuf::RepeatedPtrField<std::string>& values) {
-  std::vector<Bytea> array;
-  for (const auto& value : values) array.push_back(bytea(value));
-  return array;
-}
 
 /// @cond
 namespace sql_detail {
@@ -53,45 +42,12 @@ struct DefaultSqlType<Bytea> {
   }
 };
 
-/// `element` is what parameter() has returned.
-inline std::string array_element(const std::string& element) {
-  if (element == sql_null) return "NULL";
-  std::string text = "\"";
-  for (const char c : element) {
-    if (c == '"' || c == '\\') text += '\\';
-    text += c;
-  }
-  return text + '"';
-}
+using ArrayElements = std::vector<std::optional<std::string>>;
 
-/// Removes the first element and its comma from `rest`. Returns nothing for NULL.
-inline std::optional<std::string> take_array_element(std::string_view& rest) {
-  const bool is_quoted = rest.starts_with('"');
-  bool in_quotes = false;
-  std::string element;
-  std::size_t at = 0;
-  for (; at < rest.size() && (in_quotes || rest[at] != ','); ++at) {
-    if (rest[at] == '"') {
-      in_quotes = !in_quotes;
-      continue;
-    }
-    if (rest[at] == '\\' && at + 1 < rest.size()) ++at;
-    element += rest[at];
-  }
-  rest.remove_prefix(at < rest.size() ? at + 1 : at);
-  if (!is_quoted && element == "NULL") return std::nullopt;
-  return element;
-}
-
+/// An array in PostgreSQL's text form.
+[[nodiscard]] std::string write_array(const ArrayElements& elements);
 /// The elements of an array as PostgreSQL prints it. Nothing for other text, and for several dimensions.
-inline std::optional<std::vector<std::optional<std::string>>> array_elements(std::string_view text) {
-  // An array whose first index is not 1 begins with its bounds: [0:1]={a,b}
-  if (text.starts_with('[')) text.remove_prefix(text.find('=') + 1);
-  if (!text.starts_with('{') || !text.ends_with('}') || text.starts_with("{{")) return std::nullopt;
-  std::vector<std::optional<std::string>> elements;
-  for (auto rest = text.substr(1, text.size() - 2); !rest.empty();) elements.push_back(take_array_element(rest));
-  return elements;
-}
+[[nodiscard]] std::optional<ArrayElements> array_elements(std::string_view text, char delimiter = ',');
 
 template <class Element>
 bool read_array_element(const std::optional<std::string>& text, Element& element) {
@@ -108,10 +64,12 @@ struct ArraySqlType {
   static_assert(!std::same_as<Element, char> && !std::same_as<Element, unsigned char>,
                 "pass bytes as quadrille::Bytea or std::vector<std::byte>");
 
+  static constexpr bool is_array = true;
+
   static std::string write(const Array& array) {
-    std::string text;
-    for (const Element& element : array) text += (text.empty() ? "" : ",") + array_element(parameter(element));
-    return "{" + text + "}";
+    ArrayElements elements;
+    for (const Element& element : array) elements.push_back(text_of(element));
+    return write_array(elements);
   }
   static bool read(const std::string& text, Array& array) {
     const auto elements = array_elements(text);

@@ -143,7 +143,10 @@ class SubmittedCommand {
 
   void report() {
     auto& tally = unit_.tally();
-    tally.report(context_.instruments.metrics);
+    if (const auto& events = job_.result.decision()->events; events.empty())
+      tally.report(context_.instruments.metrics);
+    else
+      engine_.environment().uncounted.add(events.front(), tally);
     for (const auto& [text, fields] : tally.warnings) context_.log.warn(text, fields);
     if (const auto& spans = context_.instruments.spans) spans->add(step_spans(tally));
   }

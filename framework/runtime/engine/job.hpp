@@ -53,6 +53,7 @@ class JobSource {
 struct LockHints {
   EarlyLocks early_locks;
   std::optional<SqlCommand> blocked_statement;  ///< see ReadGuard::blocked()
+  std::set<std::string> first_turns;            ///< see ReadGuard::turns()
   /// The answers that the job had when a run came to a call with ReadGuard::has_wide_lock().
   std::optional<std::ptrdiff_t> narrow_until;
 };

@@ -1,5 +1,6 @@
 #include "runtime/engine/read_guard.hpp"
 
+#include "core/busy.hpp"
 #include "core/sha256.hpp"
 #include "core/sql_locks.hpp"
 #include "quadrille/sql.hpp"
@@ -245,7 +246,13 @@ void ReadGuard::take_turn(Transaction& transaction, const Statement& query, cons
   // The two kinds do not exclude each other, so a run that can afford both takes both.
   if (!is_narrow || !must_avoid_wide_turn) {
     if (!terms_.is_narrow) has_wide_lock_ = true;  // a run that is narrow already could not do without it
-    transaction.row_locks().take_turn(table);
+    turns_.insert(table);
+    // The holder of the turn may be waiting for one of this run's rows. The next run takes the turn before those.
+    const bool gives_way = holds_locks && !may_span_call;
+    if (!gives_way)
+      transaction.row_locks().take_turn(table);
+    else if (!transaction.row_locks().try_turn(table))
+      throw Busy("another step reads and then writes the table " + table);
   }
   if (is_narrow) transaction.row_locks().take_turn(narrow_turn(query, table));
   has_turn_ = true;
@@ -373,6 +380,12 @@ void ReadGuard::note_decision() {
 void ReadGuard::begin(Transaction& transaction) {
   if (terms_.blocked) transaction.row_locks().await_locks(*terms_.blocked);
   terms_.blocked.reset();
+  if (terms_.is_narrow) return;
+  for (const auto& table : terms_.first_turns) {
+    turns_.insert(table);
+    has_wide_lock_ = has_turn_ = true;
+    transaction.row_locks().take_turn(table);
+  }
 }
 
 bool ReadGuard::may_lock_rows_at_once(Transaction& transaction, const Statement& query, bool precedes_write) const {

@@ -67,9 +67,10 @@ class ReadGuard {
     EarlyLocks early;
     /// The step calls after its write, so it takes turns only with the same query and parameters.
     bool is_narrow = false;
-    bool has_waited = false;            ///< for a lock, in vain
-    bool keeps_changing = false;        ///< a query has had other rows so often that it may never hold
-    std::optional<SqlCommand> blocked;  ///< see blocked()
+    bool has_waited = false;              ///< for a lock, in vain
+    bool keeps_changing = false;          ///< a query has had other rows so often that it may never hold
+    std::optional<SqlCommand> blocked;    ///< see blocked()
+    std::set<std::string> first_turns{};  ///< see turns()
   };
 
   /// Runs a query on another connection, after the settings. Nothing if it fails or locks rows there.
@@ -105,6 +106,8 @@ class ReadGuard {
 
   /// For another run of the job.
   [[nodiscard]] const EarlyLocks& needed() const { return needed_; }
+  /// The tables whose turn it has asked for. After a wait in vain, the next run takes them before any other lock.
+  [[nodiscard]] const std::set<std::string>& turns() const { return turns_; }
   /// After a lock timeout: the statement that has waited with a turn. The next run waits for it first, without one.
   [[nodiscard]] std::optional<SqlCommand> blocked() const {
     return has_turn_ && control_of(last_sent_.text) == SqlControl::none ? last_sent_ : terms_.blocked;
@@ -197,6 +200,7 @@ class ReadGuard {
   ReadCommitted read_committed_;
   std::vector<SqlCommand> settings_;  ///< statements such as SET LOCAL
   std::set<std::string> written_tables_;
+  std::set<std::string> turns_;
   std::vector<Query> queries_;
   std::vector<std::string> first_queries_;  ///< for KnownQueries::after_calls
   std::string first_snapshot_;

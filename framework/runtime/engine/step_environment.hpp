@@ -5,6 +5,7 @@
 #include "runtime/engine/backlog_mark.hpp"
 #include "runtime/engine/batch_resources.hpp"
 #include "runtime/engine/key_guard.hpp"
+#include "runtime/engine/uncounted_runs.hpp"
 #include "runtime/fencing/lease_keeper.hpp"
 #include "runtime/steps/event_handler.hpp"
 #include "runtime/waits/notice_waits.hpp"
@@ -34,6 +35,7 @@ struct StepEnvironment {
   KnownQueries queries;
   BacklogMark backlog;
   Orphans orphans;
+  UncountedRuns uncounted;
   KnownBalances balances;
   std::recursive_mutex service_mutex;
   std::mutex cache_mutex;

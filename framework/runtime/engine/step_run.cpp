@@ -126,6 +126,7 @@ void StepRun::keep_hints(const StepSession::Result& result, const std::optional<
   const bool was_busy = failure && failure->kind == Failure::Kind::busy;
   auto& hints = job->lock_hints;
   hints.early_locks = session.reads().needed();
+  if (was_busy) hints.first_turns = session.reads().turns();
   hints.blocked_statement = was_busy ? session.reads().blocked() : std::nullopt;
   // It has come to a call with a whole table locked. Later runs take narrower locks, until that call has its answer.
   if (result.had_wide_lock) hints.narrow_until = job->answers();

@@ -45,7 +45,8 @@ StepSession::StepSession(StepEnvironment& environment, const Job& job, Terms ter
               .is_narrow = job.answers() <= job.lock_hints.narrow_until.value_or(-1),
               .has_waited = job.retries.was_busy(),
               .keeps_changing = job.retries.rows_keep_changing(environment.tuning),
-              .blocked = job.lock_hints.blocked_statement},
+              .blocked = job.lock_hints.blocked_statement,
+              .first_turns = job.lock_hints.first_turns},
              environment.queries,
              [this](auto settings, const auto& query) { return read_committed(settings, query); }) {}
 
@@ -434,9 +435,13 @@ std::optional<std::vector<SqlRow>> StepSession::read_committed(std::span<const S
 }
 
 std::optional<Rerun> StepSession::repeat_deferred(Transaction& transaction, bool with_resources) try {
+  std::set<std::string> turns;  // before any row, as in a batch
+  for (const auto& change : result_.deferred.changes)
+    if (const auto* statement = std::get_if<DeferredStatement>(&change); statement != nullptr && statement->takes_turn)
+      turns.insert(statement->write.table);
+  for (const auto& table : turns) transaction.row_locks().take_turn(table);
   for (auto& change : std::exchange(result_.deferred.changes, {})) {
     if (const auto* statement = std::get_if<DeferredStatement>(&change)) {
-      if (statement->takes_turn) transaction.row_locks().take_turn(statement->write.table);
       if (transaction.step_sql(statement->text, statement->parameters) != statement->rows)
         return statement->repeats_query ? Rerun::rows_changed : Rerun::wrong_prediction;
     } else if (const auto* resource = std::get_if<ResourceUse>(&change)) {

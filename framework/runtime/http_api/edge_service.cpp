@@ -163,7 +163,7 @@ Response EdgeService::saga(const std::string& key, const std::string& saga_id, c
 }
 
 Response EdgeService::saga_of_caller(const Request& request) {
-  const auto key = request.asked("key");
+  const auto key = part_.key_named(request.asked("key"));
   if (const auto may_access = callers_.access_of(callers_.of(request))) {
     if (auto refusal = callers_.check(request)) return *refusal;
     const auto transaction = store_.begin();
@@ -175,7 +175,7 @@ Response EdgeService::saga_of_caller(const Request& request) {
 }
 
 Response EdgeService::view(const Edge::ViewRoute& route, const Request& request) try {
-  const auto& key = request.rest;
+  const auto key = part_.key_named(request.rest);
   const auto caller = callers_.of(request);
   const auto may_access = callers_.access_of(caller);
   if (auto refusal = may_access || route.needs_caller ? callers_.check(request) : std::nullopt) return *refusal;

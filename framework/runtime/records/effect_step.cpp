@@ -119,7 +119,7 @@ void EffectStep::set_timer(std::string_view timer_step, std::optional<std::chron
 
 std::vector<Step::Row> EffectStep::sql(std::string_view statement, std::span<const std::string> parameters) {
   auto effect = make_effect("sql", {statement});
-  for (const auto& parameter : parameters) effect.add_argument(parameter);
+  for (const auto& parameter : parameters) effect.add_argument(std::string(sql_detail::unmarked(parameter)));
   perform_change(effect, [&] { store_rows(inner_.sql(statement, parameters), effect); });
   return take_rows(effect);
 }

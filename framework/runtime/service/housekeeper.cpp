@@ -16,6 +16,7 @@ Housekeeper::Housekeeper(Engine& engine, OutboxSource& source, NoticeHealth& not
       notices_(notices),
       // Without threads the store is in memory, and one call prunes all of it.
       prune_interval_(std::chrono::seconds(engine.settings().drive == Drive::threads ? 5 : 3'600)),
+      uncounted_(engine.environment().uncounted),
       unclaimed_(engine),
       next_sample_(context_.clock.steady()),
       next_report_(next_sample_),
@@ -36,8 +37,12 @@ bool Housekeeper::step() {
     }
     if (superseded_) superseded_->release(has_stuck_messages_, has_blocked_messages_);
   };
+  const auto count_commands = [this] {
+    uncounted_.count_committed(context_.store, context_.instruments.metrics, context_.clock.now());
+  };
   return run_if_due(next_sample_, std::chrono::seconds(2), look_at_store) &&
          run_if_due(next_report_, {}, [this] { unclaimed_.report(); }) &&
+         run_if_due(next_report_, {}, count_commands) &&
          run_if_due(next_prune_, prune_interval_, [this] { context_.store.maintain(); });
 }
 

@@ -37,6 +37,7 @@ class Housekeeper {
   OutboxSource& source_;
   NoticeHealth& notices_;
   const std::chrono::milliseconds prune_interval_;
+  UncountedRuns& uncounted_;
   UnclaimedWork unclaimed_;
   std::optional<SupersededMessages> superseded_;  ///< empty in the test kit, where a parked message is a finding
   bool has_blocked_messages_ = false;

@@ -161,6 +161,17 @@ void Part::plan(const std::map<std::string, std::chrono::milliseconds>& timeouts
   }
 }
 
+std::string Part::key_named(const std::string& text) const {
+  const auto has_text_key = [this](const std::string& name) {
+    const auto& type = event_type(name);
+    const auto* field = type.find_field(type.key_field);
+    return field == nullptr || field->text;
+  };
+  if (std::ranges::any_of(emitted_, has_text_key)) return text;
+  const std::size_t sign = text.starts_with('-') ? 1 : 0;
+  return text.substr(0, sign) + text.substr(std::min(text.find_first_not_of('0', sign), text.size()));
+}
+
 const std::vector<const PlannedStep*>& Part::started_by(const std::string& event_type) const {
   static const std::vector<const PlannedStep*> none;
   const auto found = started_by_.find(event_type);

@@ -6,6 +6,7 @@
 #include "history/rules.hpp"
 #include "quadrille/participant.hpp"
 #include "runtime/calls/outages.hpp"
+#include "runtime/steps/parameter_types.hpp"
 #include "telemetry/log.hpp"
 
 #include <google/protobuf/message.h>
@@ -75,6 +76,9 @@ class Part {
   [[nodiscard]] const telemetry::Log* step_log() const { return step_log_; }
   /// What this instance has learnt about its providers.
   [[nodiscard]] Outages& outages() const { return *outages_; }
+  [[nodiscard]] ParameterTypes& parameter_types() const { return *parameter_types_; }
+  /// The key that a client means by this text. As in a command, 007 is 7 if the key is an integer.
+  [[nodiscard]] std::string key_named(const std::string& text) const;
   [[nodiscard]] bool orchestrates() const { return declared().orchestration.has_value(); }
 
   /// The steps an event starts; none where the participant only lets it pass.
@@ -132,6 +136,7 @@ class Part {
   std::map<std::string, std::vector<const PlannedStep*>> started_by_;
   std::set<std::string> emitted_;
   std::unique_ptr<Outages> outages_ = std::make_unique<Outages>();
+  std::unique_ptr<ParameterTypes> parameter_types_ = std::make_unique<ParameterTypes>();
   Upcasters upcasters_;
   std::vector<std::string> command_categories_;
 };

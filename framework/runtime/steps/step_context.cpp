@@ -193,7 +193,7 @@ std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<co
   uses_sql_ = true;
   std::vector<Row> rows;
   try {
-    rows = database().sql(statement, parameters);
+    rows = database().sql(statement, part_.parameter_types().encoded(statement, parameters, database(), now_));
   } catch (const SqlError&) {
     // A deferred write of such a run is never sent, so no other write without a result may end it either.
     if (runner_.only_compares() && !asks_for_rows(statement)) return rows;

@@ -127,8 +127,8 @@ MessagePtr StepRunner::run_code(const detail::StepEntry& entry, const Message& t
 MessagePtr StepRunner::pass_on(const detail::StepEntry& entry, const Message& trigger) {
   const auto& declared = run_.step;
   // Its trigger's amounts would report a refund of what was never charged.
-  if (declared.kind == v1::COMPENSATION && admission_.verdict() == StepAdmission::Verdict::nothing_to_undo &&
-      declared.copies.empty() && entry.reason.empty() && !declared.cancels)
+  const bool has_only_its_trigger = declared.copies.empty() && entry.reason.empty() && !declared.cancels;
+  if (has_only_its_trigger && admission_.verdict() == StepAdmission::Verdict::nothing_to_undo)
     return nothing_undone(declared, entry, trigger);
   MessagePtr event(entry.outcome->New());
   if (!declared.cancels) detail::copy_with_member(trigger, *event);  // a client gives only the reason

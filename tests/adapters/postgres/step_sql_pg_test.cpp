@@ -313,7 +313,7 @@ TEST_F(StepStatements, NestedTransactionLeavesItsCommitToTheCaller) {
     std::vector<std::string> texts;
     for (const auto& parameter : parameters) {
       EXPECT_NE(parameter, sql_null);
-      texts.push_back(sql_detail::parameter(parameter));
+      texts.push_back(parameter.value_or(std::string(sql_null)));
     }
     return caller->sql(statement, texts);
   };

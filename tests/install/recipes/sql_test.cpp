@@ -149,7 +149,8 @@ TEST(SqlArrays, KeepTheirElements) {
 }
 
 TEST(SqlArrays, DoNotFitAColumnWithNullsOrTwoDimensions) {
-  for (const std::string column : {"ARRAY['a', NULL]", "ARRAY[['a'], ['b']]", "'a'"})
+  for (const std::string column :
+       {"ARRAY['a', NULL]", "ARRAY[['a'], ['b']]", "'a'", "jsonb_build_object('a', 1)", "'{a,}'"})
     EXPECT_THAT(
         [&] { in_a_step([&](quadrille::Step& step) { step.query<std::vector<std::string>>("SELECT " + column); }); },
         recipes::fails_with("does not fit the requested C++ type"));
@@ -159,12 +160,32 @@ TEST(SqlBytes, KeepEveryByte) {
   in_a_step([](quadrille::Step& step) {
     google::protobuf::RepeatedPtrField<std::string> blobs;
     for (const auto& bytes : {std::string("\\x41"), std::string("a\\\\b"), std::string("\0\xff", 2), std::string()}) {
-      EXPECT_EQ(read_back(step, "bytea", quadrille::bytea(bytes)).bytes, bytes);
-      EXPECT_EQ(step.query<std::size_t>("SELECT length($1::bytea)", quadrille::bytea(bytes)).at(0),
+      EXPECT_EQ(std::get<0>(step.query<quadrille::Bytea>("SELECT $1::bytea", bytes).at(0)).bytes, bytes);
+      EXPECT_EQ(read_back(step, "bytea", quadrille::Bytea{bytes}).bytes, bytes);
+      EXPECT_EQ(step.query<std::size_t>("SELECT length($1::bytea)", std::optional(bytes)).at(0),
                 std::tuple(bytes.size()));
       *blobs.Add() = bytes;
     }
-    EXPECT_EQ(read_back(step, "bytea[]", quadrille::bytea(blobs)), quadrille::bytea(blobs));
+    EXPECT_EQ(step.query<std::vector<int>>("SELECT array_agg(length(b)) FROM unnest($1::bytea[]) b", blobs).at(0),
+              std::tuple(std::vector{4, 4, 2, 0}));
+  });
+}
+
+TEST(SqlBytes, AreToldFromTextByTheTypeOfTheirParameter) {
+  in_a_step([](quadrille::Step& step) {
+    const std::string value = "\\x41";
+    const auto rows = step.query<std::string, int, std::string>("SELECT $1::text, length($2::bytea), $3::jsonb ->> 0",
+                                                                value, value, R"(["a\"b"])");
+    EXPECT_EQ(rows.at(0), std::tuple(value, 4, "a\"b"));
+    EXPECT_THAT([&] { step.query("SELECT $1::text", std::string("a\0b", 3)); }, recipes::fails_with("NUL byte"));
+  });
+}
+
+TEST(SqlArrays, AreSplitAtTheDelimiterOfTheirType) {
+  in_a_step([](quadrille::Step& step) {
+    using Texts = std::vector<std::optional<std::string>>;
+    const auto rows = step.query<Texts, Texts>("SELECT ARRAY[box '(1,1),(0,0)', NULL], ARRAY['(1', '1);(0', '0)']");
+    EXPECT_EQ(rows.at(0), std::tuple(Texts{"(1,1),(0,0)", std::nullopt}, Texts{"(1", "1);(0", "0)"}));
   });
 }
 

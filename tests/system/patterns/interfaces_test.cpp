@@ -105,6 +105,32 @@ TEST_F(Interfaces, LibrarySubmitsInsideTheCallersTransaction) {
   EXPECT_THROW(Runtime(orders, {{"no-such-setting", "1"}}), Error);
 }
 
+TEST_F(Interfaces, SubmitIsCountedOnlyIfItsCallerCommits) {
+  prepare({"orders"});
+  credit::Orders orders;
+  auto settings = settings_of("orders");
+  const int port = embedded::free_port();
+  settings.erase("http");
+  settings.emplace("http", "127.0.0.1:" + std::to_string(port));
+  Runtime runtime(orders, settings);
+  runtime.start();
+  pqxx::connection connection(system_->service_url("orders"));
+  for (const std::string key : {"undone", "undone", "kept"}) {
+    pqxx::work work(connection);
+    runtime.submit(in_transaction(work), "Open", make<credit::OpenOrder>("cents: 7 order_id: '" + key + "'"), key);
+    if (key == "kept") work.commit();
+  }
+  std::string line;
+  ASSERT_TRUE(eventually([&] {
+    const auto metrics = httplib::Client("127.0.0.1", port).Get("/metrics");
+    std::istringstream lines(metrics ? metrics->body : "");
+    while (std::getline(lines, line))
+      if (line.starts_with("step_done_total") && line.find("Opened") != std::string::npos) return !line.ends_with(" 0");
+    return false;
+  }));
+  EXPECT_THAT(line, ::testing::EndsWith(" 1"));
+}
+
 TEST_F(Interfaces, SubmitInsideTheCallersTransactionExportsSpans) {
   struct Failing : credit::Orders {
     credit::Opened open(const credit::OpenOrder& order, Step&) override {
@@ -140,6 +166,7 @@ TEST_F(Interfaces, TypedSqlWorksInBothKindsOfTransaction) {
                                                               0.1, bytes, "'; --")
                      .at(0)),
                 std::tuple(true, 0.1, bytes, std::string("'; --")));
+      EXPECT_EQ(step.query<int>("SELECT length($1::bytea) -- " + order.order_id(), "\\x41").at(0), std::tuple(4));
       EXPECT_THROW(step.query<int>("SELECT NULL"), Error);
       EXPECT_THROW(step.query<int>("SELECT 5000000000"), Error);
       EXPECT_THROW(step.query<int>("SELECT 1, 2"), Error);

@@ -159,6 +159,21 @@ TEST_F(SharedRows, SortedLocksWithMissingRowsDoNotDeadlock) {
   EXPECT_EQ(sql("kiosk", "SELECT deadlocks FROM pg_stat_database WHERE datname = current_database()"), 0);
 }
 
+TEST_F(SharedRows, ATurnAndARowInEitherOrderDoNotDeadlock) {
+  create(wallet_schema);
+  sell([](Step& step, int sale) {
+    step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
+    const auto book = [&] { step.query("UPDATE wallets SET cents = cents + 1 WHERE account = 0 RETURNING cents"); };
+    if (sale % 2 == 0) book();
+    step.query("INSERT INTO numbers VALUES ($1)", std::get<0>(step.query<int>("SELECT count(*) FROM numbers").at(0)));
+    if (sale % 2 != 0) book();
+    return true;
+  });
+  EXPECT_EQ(sql("kiosk", "SELECT count(DISTINCT n) FROM numbers"), sales);
+  EXPECT_EQ(sql("kiosk", "SELECT sum(cents) FROM wallets"), sales);
+  EXPECT_EQ(sql("kiosk", "SELECT deadlocks FROM pg_stat_database WHERE datname = current_database()"), 0);
+}
+
 TEST_F(SharedRows, RunThatHasWrittenLocksAMissingRowBeforeItsCall) {
   create(wallet_schema);
   sell([](Step& step, int sale) {

@@ -240,7 +240,7 @@ TEST_F(ReversedCharges, AreNotBookedByAResend) {
 TEST_F(OutsideCalls, AnErrorOfTheFrameworkAfterAChargeIsNotADecline) {
   service_.on_give = [this](Step& step, std::int64_t cents) {
     service_.ask(step, "charge", "gift", cents);
-    static_cast<void>(step.query<>("SELECT $1", std::string(1, '\0')));
+    static_cast<void>(step.query<>("SELECT $1", make<google::protobuf::Timestamp>("seconds: 999999999999")));
   };
   EXPECT_NE(send("Give", make<fair::Donate>("id: 'a' cents: 5"), "g").status, 200);
   EXPECT_EQ(unknown().size(), 1U);

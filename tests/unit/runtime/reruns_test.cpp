@@ -94,7 +94,7 @@ TEST_F(Reruns, ALockTimeoutRepeatsTheRunEvenIfTheStepCatchesIt) {
   EXPECT_EQ(logged("step Charge has waited too long for a lock or a connection, and runs again: the row is locked"), 1);
   store_.take_trace();
   pass(1ms);
-  EXPECT_THAT(store_.take_trace(), StartsWith("await-update turn targets"));
+  EXPECT_THAT(store_.take_trace(), StartsWith("await-update turn turn targets"));
   pass(200ms);
   EXPECT_EQ(pending("a@1").reason, "the row is locked");
   EXPECT_EQ(pending("a@1").attempts, 1U);

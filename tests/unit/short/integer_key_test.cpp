@@ -5,6 +5,7 @@
 #include "quadrille/testing.hpp"
 #include "quadrille/testing/explore.hpp"
 #include "quadrille/testing/message.hpp"
+#include "runtime/steps/part.hpp"
 #include "support/program.hpp"
 
 #include <gmock/gmock.h>
@@ -43,6 +44,13 @@ TEST(IntegerKey, LeadsACommandToItsSaga) {
   EXPECT_THROW(system.when(message<Callback>("locator: 7")), std::runtime_error);
   EXPECT_EQ(system.when(message<Callback>("locator: 18446744073709551615")), saga);
   system.expect_state(saga, SagaState::completed);
+}
+
+TEST(IntegerKey, IsLookedUpAsACommandReadsIt) {
+  steps::Bookings bookings;
+  const quadrille::runtime::Part part(bookings);
+  EXPECT_EQ(part.key_named("007"), "7");
+  EXPECT_EQ(part.key_named("-070"), "-70");
 }
 
 TEST(IntegerKey, SurvivesEveryFault) {
