@@ -98,7 +98,20 @@ std::string several_usage(const std::string& program, const Words& names) {
          " --database-url 'dbname={participant}' --" + names.front() + ".http 127.0.0.1:8080\n";
 }
 
+/// Null after it has printed why the participant's constructor has refused.
+std::unique_ptr<Participant> construct(std::unique_ptr<Participant> (*make)()) try {
+  return make();
+} catch (const Error& error) {
+  std::cerr << error.what() << "\n";
+  return nullptr;
+}
+
 }  // namespace
+
+int detail::run_new(int argc, char** argv, std::unique_ptr<Participant> (*make)(), const Edge& edge) {
+  const auto participant = construct(make);
+  return participant ? run(argc, argv, *participant, edge) : set_up_is_wrong;
+}
 
 int detail::run_several(int argc, char** argv, const std::vector<Runnable>& participants) {
   Words arguments(argv, argv + argc);
@@ -136,7 +149,8 @@ int detail::run_several(int argc, char** argv, const std::vector<Runnable>& part
   if (!settings_file_in(own).empty())
     for (const auto& name : names) own.push_back(std::string(runtime::program_participant_flag) + "=" + name);
   const auto& runnable = participants[found - names.begin()];
-  const auto participant = runnable.make();
+  const auto participant = construct(runnable.make);
+  if (!participant) return set_up_is_wrong;
   // The others are constructed only for a name that this participant does not know.
   std::optional<std::set<std::string>> declared;
   const auto is_foreign = [&](const std::string& setting) {

@@ -59,6 +59,18 @@ void name_waiting_steps_in_timers(Participant& participant) {
   }
 }
 
+std::vector<Fault> endless_timers(const Participant& participant) {
+  std::vector<Fault> faults;
+  for (const auto& timer : participant.steps) {
+    if (!timer.timeout || timer.timeout->every.count() == 0) continue;
+    const auto ends_it = [&](const Step& step) { return step.is_rival_of(timer) && step.kind != v1::OBSERVER; };
+    if (timer.kind != v1::OBSERVER || std::ranges::none_of(participant.steps, ends_it))
+      faults.push_back({timer.location, "step " + timer.name + " has `every`, but is not a reminder of a wait",
+                        "give it kind: OBSERVER, and name the step that it waits for in its settles"});
+  }
+  return faults;
+}
+
 std::vector<Fault> timers_armed_by_rivals(const Participant& participant) {
   std::vector<Fault> faults;
   for (const auto& timer : participant.steps) {

@@ -27,6 +27,9 @@ namespace quadrille::contract {
 /// The model has the step.
 void name_waiting_steps_in_timers(Participant& participant);
 
+/// A timer with an interval decides nothing, and ends with its wait.
+[[nodiscard]] std::vector<Fault> endless_timers(const Participant& participant);
+
 /// A rival's events decide against a timer, so one of them cannot also arm it. Call this after the function above.
 [[nodiscard]] std::vector<Fault> timers_armed_by_rivals(const Participant& participant);
 

@@ -44,6 +44,7 @@ std::vector<Fault> durations_out_of_range(const google::protobuf::FileDescriptor
               m};
       const auto& step = file.service(i)->method(m)->options().GetExtension(v1::step);
       check("timeout.after", step.timeout().after());
+      check("timeout.every", step.timeout().every());
       check("objective", step.objective());
       check("patience", step.patience());
       check("resend_within", step.resend_within());

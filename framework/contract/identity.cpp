@@ -1,6 +1,7 @@
 #include "contract/identity.hpp"
 
 #include "contract/arming.hpp"
+#include "contract/cpp_names.hpp"
 #include "contract/key_field.hpp"
 #include "core/uuid.hpp"
 
@@ -127,6 +128,17 @@ std::string correlation_field(const Model& model, const Step& step) {
     return event.key_field != field && event.find_field(field) != nullptr;
   });
   return correlates ? field : "";
+}
+
+std::string payment_field(const Model& model, const Step& step, const EventType& success) {
+  const auto marked = std::ranges::find_if(success.fields, &Field::is_payment);
+  if (marked != success.fields.end()) return marked->name;
+  const auto reference = correlation_field(model, step);
+  return success.find_field(reference) != nullptr ? reference : "";
+}
+
+std::string reader_function(const Step& step) {
+  return "read_" + snake_case(step.finishes.empty() ? step.rpc : step.finishes);
 }
 
 bool have_same_key(const Model& model, const Step& one, const Step& other) {

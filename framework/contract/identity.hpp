@@ -12,6 +12,13 @@ void resolve_identities(Participant& participant, Reading& reading);
 /// field of that name. Empty if the input carries the aggregate's key.
 [[nodiscard]] std::string correlation_field(const Model& model, const Step& step);
 
+/// The field of a step's success that names its payment: the one that is marked so, or else the reference by which the
+/// step's command finds its saga. Empty if the event has neither.
+[[nodiscard]] std::string payment_field(const Model& model, const Step& step, const EventType& success);
+
+/// The name of the function that reads the step's command.
+[[nodiscard]] std::string reader_function(const Step& step);
+
 /// A command that neither starts nor continues a saga.
 [[nodiscard]] bool is_outside_sagas(const Model& model, const Step& step);
 

@@ -35,6 +35,7 @@ struct Field {
   bool text = false;   ///< string or bytes: may hold anything
   bool token = false;  ///< declared to be safe in a subject
   int number = 0;
+  bool is_payment = false;
 };
 
 struct EventType {
@@ -85,6 +86,7 @@ enum class Start { event, all_of, any_of, timer, command };
 struct Timeout {
   std::string armed_by;
   std::chrono::milliseconds after{0};
+  std::chrono::milliseconds every{0};  ///< 0: it runs once
 };
 
 struct Bound {
@@ -154,6 +156,7 @@ struct Step {
   std::string finishes{};     ///< the step whose result its command brings
   std::string late{};         ///< of such a step: the event for a success that the saga has gone on without
   std::string undone_by{};    ///< of such a step: the step that takes that event
+  v1::OrWaits::LateSuccess late_success = v1::OrWaits::LATE_SUCCESS_UNSPECIFIED;  ///< of such a step
   /// Its key is inferred and is a text. A trigger's integer of the same name is then a foreign number.
   bool has_inferred_text_key = false;
   std::optional<StepOrigin> origin{};  ///< empty if the author has written it; see note_origins()
@@ -166,6 +169,8 @@ struct Step {
   [[nodiscard]] bool leaves_open(const EventType& event) const;
   /// False for its `pending` and `late` events, which the saga neither builds on nor compensates.
   [[nodiscard]] bool is_result(std::string_view event) const { return event != pending && event != late; }
+  /// Its command answers a wait, so a function can say what such a command means before the step runs.
+  [[nodiscard]] bool may_have_reader() const { return start == Start::command && !continues.empty() && !cancels; }
   /// One of the two names the other in `settles`.
   [[nodiscard]] bool is_rival_of(const Step& other) const;
 

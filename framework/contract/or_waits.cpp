@@ -42,6 +42,7 @@ void add_finisher(const google::protobuf::MethodDescriptor& rpc, FileEditor edit
   if (first.kind() != v1::COMPENSATABLE && first.kind() != v1::PIVOT) return;
   finishes.set_late(add_holder(editor, std::string(success.name()) + "Late", success));
   finishes.set_undone_by(undoer_name(rpc));
+  finishes.set_late_success(first.or_waits().late_success());
   const auto undone = add_holder(editor, "Late" + std::string(rpc.name()) + "Undone", success);
   editor.add_rpc(finishes.undone_by(), editor.own_type(finishes.late()), editor.own_type(undone))
       .mutable_options()
@@ -89,6 +90,8 @@ std::optional<Fault> wait_fault(const google::protobuf::MethodDescriptor& rpc) {
   if (!goes_forward || option.passes_on() || option.has_bound())
     return fault("needs a step with code and without a bound",
                  "give it compensated_by, or kind: PIVOT, RETRIABLE or QUERY, and bound a loop in another step");
+  if (option.or_waits().late_success() != v1::OrWaits::LATE_SUCCESS_UNSPECIFIED && kind != v1::PIVOT)
+    return fault("has a late_success, which only a pivot needs", "remove it; a compensation undoes a late success");
   if (const auto event = event_option(success);
       std::ranges::count(event.role(), v1::SagaRole::START, &v1::SagaRole::role) > 0)
     return fault("is not possible in the step that starts the saga", "start the saga with a step of its own");

@@ -101,7 +101,7 @@ class Reader {
       const auto use = field_option(*message.field(i));
       type.fields.push_back({std::string(message.field(i)->name()), type_text(*message.field(i)),
                              message.field(i)->cpp_type() == FieldDescriptor::CPPTYPE_STRING, use.token(),
-                             message.field(i)->number()});
+                             message.field(i)->number(), use.payment()});
       if (use.pii() == v1::Field::DIRECT) type.personal_fields.push_back(std::string(message.field(i)->name()));
       if (!use.key()) continue;
       if (!can_be_key(*message.field(i)) || !type.key_field.empty())
@@ -154,6 +154,7 @@ class Reader {
       resolve_later_results(participant, reading_);
       name_waiting_steps_in_timers(participant);
       for (auto& faulty : timers_armed_by_rivals(participant)) reading_.faults.push_back(std::move(faulty));
+      for (auto& faulty : endless_timers(participant)) reading_.faults.push_back(std::move(faulty));
     }
     participant.aggregate = own_aggregate(participant);
     participant.hears = heard_contexts(participant);

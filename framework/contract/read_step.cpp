@@ -51,12 +51,14 @@ struct StepReader {
     step.finishes = option.finishes().step();
     step.late = option.finishes().late();
     step.undone_by = option.finishes().undone_by();
+    step.late_success = option.finishes().late_success();
     step.stops.assign(option.stops().begin(), option.stops().end());
     if (const auto* copied = copied_event(method)) step.copies = copied->full_name();
     step.continues.assign(option.continues().begin(), option.continues().end());
     step.location = locate(method, *method.file());
     if (option.has_timeout())
-      step.timeout = Timeout{option.timeout().armed_by(), to_milliseconds(option.timeout().after())};
+      step.timeout = Timeout{option.timeout().armed_by(), to_milliseconds(option.timeout().after()),
+                             to_milliseconds(option.timeout().every())};
     if (option.has_resend_within()) step.resend_within = to_milliseconds(option.resend_within());
     if (option.has_bound())
       step.bound = Bound{option.bound().loop(),

@@ -103,11 +103,35 @@ bool limits_other_outcome(const Model& model, const Step& timer, const Step& ste
 /// The step competes with the timer, and this event is its decision. In a bounded loop, that event must leave it.
 bool wins_against_timer(const Model& model, const Participant& participant, const Step& step, const Step& timer,
                         const EventType& event) {
-  if (!step.is_rival_of(timer) || step.leaves_open(event)) return false;
+  if (!step.is_rival_of(timer) || step.kind == v1::OBSERVER || step.leaves_open(event)) return false;
   const bool is_in_loop = step.bound && step.bound->max > 0;
   const bool leaves_loop = event.name == step.loop_exit() || ends_poll(participant, step, event.name);
   if (is_in_loop && !leaves_loop) return false;
   return !keeps_waiting(model, step, event);
+}
+
+/// The event of `step` closes the wait for the command of `waiting` without its answer.
+bool closes_wait(const Model& model, const Step& waiting, const Step& step, const EventType& event) {
+  if (step.kind == v1::OBSERVER || step.leaves_open(event)) return false;
+  if (event.is_end() || waiting.compensated_by == step.name) return true;
+  return step.is_rival_of(waiting) && (event.failure || step.cancels) && !keeps_waiting(model, step, event);
+}
+
+/// A reminder or a limit belongs to the wait whose opening arms it, if it competes with nothing else. A timer that also
+/// limits a later wait, or all rounds of a loop, outlasts this one.
+bool ends_with_its_wait(const Model& model, const Participant& participant, const Step& timer, const Step& step,
+                        const EventType& event) {
+  if (cleans_up(timer) || &timer == &step) return false;
+  const auto arming = arming_events(participant, timer);
+  return std::ranges::any_of(participant.steps, [&](const Step& waiting) {
+    if (!waiting.is_rival_of(timer) || std::ranges::find_first_of(arming, waiting.continues) == arming.end())
+      return false;
+    const auto is_another_race = [&](const Step& other) {
+      const bool is_of_this_wait = &other == &waiting || other.name == waiting.finishes || other.is_rival_of(waiting);
+      return other.is_rival_of(timer) && other.kind != v1::OBSERVER && !is_of_this_wait;
+    };
+    return closes_wait(model, waiting, step, event) && std::ranges::none_of(participant.steps, is_another_race);
+  });
 }
 
 /// A declined payment needs no timeout if something else surely carries the saga on from it.
@@ -173,7 +197,8 @@ bool ends_wait(const Model& model, const Step& timer, const Step& step, const Ev
     if (!step.pending.empty() && step.is_rival_of(timer)) return event.name != step.pending;
     if (limits_other_outcome(model, timer, step, event) && is_carried_on(model, *participant, *arming, event))
       return true;
-  } else if (wins_against_timer(model, *participant, step, timer, event)) {
+  } else if (wins_against_timer(model, *participant, step, timer, event) ||
+             ends_with_its_wait(model, *participant, timer, step, event)) {
     return true;
   }
   return is_cancelled_by_end(model, timer, step, event) && ends_its_saga(model, *participant, timer, *arming, event);

@@ -122,6 +122,8 @@ void Scope::set_repetitions(const std::string& command, std::uint32_t count) {
     if (segment.id == id) segment.of_command = true;
 }
 
+void Scope::add_repetition(const std::string& step) { set_repetitions(step, rounds("command " + step) + 1); }
+
 void Scope::merge_rounds(const Scope& other) {
   for (const auto& [id, count] : other.marks_)
     if (count > mark(id)) set_mark(id, count);

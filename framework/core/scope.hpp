@@ -35,6 +35,7 @@ class Scope {
   void set_rounds(const std::string& loop, std::uint32_t count);
   /// Earlier runs of a command, at least one. They distinguish idempotency keys as rounds do, but are not a loop.
   void set_repetitions(const std::string& command, std::uint32_t count);
+  void add_repetition(const std::string& step);
   /// Takes the higher count of each loop and of each mark.
   void merge_rounds(const Scope& other);
   [[nodiscard]] bool has_later_round_than(const Scope& other) const;

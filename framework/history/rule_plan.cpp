@@ -161,6 +161,8 @@ EventTypes RulePlan::payloads_read_by(const Step& step) const {
   if (!step.copies.empty()) types.insert(event(step.copies));
   if (!step.finishes.empty() || plan.compensation != nullptr) add(types, plan.emits);
   if (step.is_commanded) add(types, plan.decisions);
+  for (const auto* emitted : plan.emits)
+    if (step.may_have_reader() && !contract::payment_field(model_, step, *emitted).empty()) types.insert(emitted);
   return types;
 }
 

@@ -23,6 +23,14 @@ struct Fact {
 
 enum class Rule : std::uint8_t { none, first_wins, not_after_compensation, undoes_once, ends_once, stopped };
 
+/// Where the wait for a notice stands.
+enum class WaitState : std::uint8_t {
+  open,
+  open_after_failure,  ///< a failure has left it open, as for another card
+  succeeded,
+  ended,  ///< by a failure, a timeout, a cancellation or a later try
+};
+
 /// What the rules say about one run of a step. It points into the facts.
 struct Ruling {
   Rule forbids = Rule::none;
@@ -35,8 +43,9 @@ struct Ruling {
   bool is_unassigned = false;  ///< an item of a fan-out undoes something, but no event is known to be this item's
   /// The step finishes another one, but the saga has gone on without its result. It runs, and a success is undone.
   bool is_late = false;
-  bool has_failed = false;          ///< its wait has a failure that leaves it open, so only a success is news
-  const Fact* immediate = nullptr;  ///< of a step that finishes another one: the result that has made the wait needless
+  WaitState wait = WaitState::open;          ///< of a step that finishes another one
+  bool has_failed = false;                   ///< one of those two steps has recorded a failure for the wait
+  std::vector<const Fact*> successes{};      ///< of that wait, the late ones too
   std::vector<const Fact*> to_withdraw{};    ///< of a compensation or a rival: the pending events without a result
   const Fact* may_have_postponed = nullptr;  ///< the compensation's own second choice has led straight back to it
 

@@ -222,6 +222,7 @@ class Inspection {
     const auto& event = graph_.event(one.event);
     // A success can follow a failure of the same wait.
     if (!step.finishes.empty() && step.leaves_open(event)) return std::nullopt;
+    if (step.timeout && step.timeout->every.count() > 0) return std::nullopt;
     const auto group = std::ranges::find_if(step.outcomes, [&](const contract::OutcomeGroup& outcome) {
       return std::ranges::count(outcome.events, event.name) > 0;
     });

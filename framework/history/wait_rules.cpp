@@ -60,25 +60,31 @@ bool preempts(const JudgedRun& run, const Step& finisher) {
 Ruling judge_finish(const JudgedRun& run) {
   const WaitSteps wait(run.plans, run.step);
   auto ruling = judge_race(run);
-  const Fact* immediate = nullptr;
+  std::vector<const Fact*> successes;
+  bool has_failed = false;
+  bool is_first_try = true;
   for (const auto& fact : run.facts) {
     if (run.is_of_another_item(fact)) continue;
     const bool is_of_this_wait = wait.wait_of(fact.scope) == wait.wait_of(run.scope);
     const bool is_its_result = is_of_this_wait && wait.is_result(fact);
-    if (is_its_result && wait.is_by_opener(fact)) immediate = &fact;
-    // After a success, another notice is a repetition and never a late result.
-    if (is_its_result && !fact.type->failure)
-      return {.forbids = Rule::first_wins, .because = &fact, .immediate = immediate};
-
-    const bool is_its_failure = fact.type->failure && run.plan().emits.contains(fact.type);
-    if (is_of_this_wait && is_its_failure) ruling.has_failed = true;
+    if (is_its_result && !fact.type->failure) {
+      successes.push_back(&fact);
+      if (fact.type->name == run.step.late) continue;  // another payment may be late too
+      return {.forbids = Rule::first_wins, .because = &fact, .wait = WaitState::succeeded, .successes = successes};
+    }
+    has_failed |= is_its_result;
+    if (is_of_this_wait && fact.type->failure && run.plan().emits.contains(fact.type)) is_first_try = false;
     const bool has_failed_for_good = is_its_result && wait.is_final(fact);
     if (has_failed_for_good || wait.begins_later_wait(fact, run.scope))
       ruling = {.forbids = Rule::first_wins, .because = &fact};
   }
+  const bool has_ended = ruling.forbids != Rule::none;
   // The saga has gone on without the result, but money that arrives now still has to be returned.
-  if (ruling.forbids != Rule::none && !run.step.late.empty()) ruling = {.is_late = true};
-  ruling.immediate = immediate;
+  if (has_ended && !run.step.late.empty()) ruling = {.is_late = true};
+  if (!is_first_try) ruling.wait = WaitState::open_after_failure;
+  if (has_ended) ruling.wait = WaitState::ended;
+  ruling.has_failed = has_failed;
+  ruling.successes = std::move(successes);
   return ruling;
 }
 

@@ -9,9 +9,8 @@
 
 namespace quadrille {
 
-ProviderAnswer::ProviderAnswer(std::string call, std::string_view recorded, bool requires_json,
-                               std::shared_ptr<bool> is_used)
-    : call_(std::move(call)), exceptions_(std::uncaught_exceptions()), is_used_(std::move(is_used)) {
+ProviderAnswer::ProviderAnswer(std::string call, std::string_view recorded, bool requires_json)
+    : call_(std::move(call)), exceptions_(std::uncaught_exceptions()) {
   if (const auto headers = detail::after_word(detail::headers_word, recorded))
     headers_ = provider::parse_body(headers->substr(0, headers->find('\n'))).value_or(nlohmann::json());
   recorded = detail::without_headers(recorded);
@@ -42,8 +41,7 @@ ProviderAnswer::ProviderAnswer(const ProviderAnswer& other)
       body_(other.body_),
       json_(other.json_),
       headers_(other.headers_),
-      exceptions_(other.exceptions_),
-      is_used_(other.is_used_) {
+      exceptions_(other.exceptions_) {
   other.require_examined();
 }
 
@@ -56,7 +54,6 @@ ProviderAnswer& ProviderAnswer::operator=(ProviderAnswer&& other) {
   body_ = std::move(other.body_);
   json_ = std::move(other.json_);
   headers_ = std::move(other.headers_);
-  is_used_ = other.is_used_;
   is_examined_ = std::exchange(other.is_examined_, true);
   return *this;
 }
@@ -77,16 +74,10 @@ void ProviderAnswer::require_examined() const {
                                      "send it again");
 }
 
-void ProviderAnswer::use() const {
-  require_examined();
-  *is_used_ = true;
-}
-
 bool ProviderAnswer::is_declined() const {
   if (kind_ == Kind::lost) require_examined();
   if (kind_ != Kind::declined) return false;
   is_examined_ = true;
-  *is_used_ = true;  // a judge may report a failed payment as a declined inquiry
   return true;
 }
 
@@ -101,7 +92,7 @@ bool ProviderAnswer::is_lost() const {
 }
 
 std::string ProviderAnswer::header(std::string_view name) const {
-  use();
+  require_examined();
   for (const auto& recorded : headers_.items())  // an operator may have written them
     if (lower_case(recorded.key()) == lower_case(std::string(name))) return scalar_text(recorded.value());
   if (kind_ != Kind::success) return {};
@@ -114,12 +105,12 @@ std::string ProviderAnswer::header(std::string_view name) const {
 }
 
 const nlohmann::json& ProviderAnswer::json() const {
-  use();
+  require_examined();
   return json_;
 }
 
 const std::string& ProviderAnswer::body() const {
-  use();
+  require_examined();
   return body_;
 }
 

@@ -160,8 +160,6 @@ struct Provider::Impl {
         throw;
       }
     };
-    const auto is_used = std::make_shared<bool>(false);
-    call.is_answer_used = is_used;
     call.has_judge = options.judge != nullptr;
     call.interpret = [&](detail::CallResponse& response) { return accepted(judge_again(response, expected, trouble)); };
     try {
@@ -171,7 +169,7 @@ struct Provider::Impl {
       throw Error(Disposition::park, std::string(error.what()) + "; " + trouble.why_final, ReasonClass::technical);
     }
     // NOLINTNEXTLINE(bugprone-unchecked-optional-access)
-    return {request.name, call.answer.value(), options.requires_json, is_used};
+    return {request.name, call.answer.value(), options.requires_json};
   }
 
   const Provider& owner;

@@ -15,7 +15,6 @@ quadrille_library(runtime
     commands/command_job.cpp
     commands/command_request.cpp
     commands/command_runner.cpp
-    commands/first_notice.cpp
     commands/overtaken_withdrawal.cpp
     commands/responses.cpp
     commands/saga_result.cpp
@@ -132,10 +131,9 @@ quadrille_library(runtime
     timers/sweeper.cpp
     timers/timer_job.cpp
     timers/timer_rule.cpp
-    waits/later_result.cpp
+    waits/notice_run.cpp
+    waits/notice_verdict.cpp
     waits/notice_waits.cpp
-    waits/old_answers.cpp
-    waits/repeated_notice.cpp
     waits/waits.cpp
     waits/withdrawals.cpp
     webhooks/notice_intake.cpp

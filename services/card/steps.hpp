@@ -70,17 +70,22 @@ struct Payment : steps::Payment {
     return book(payment, step);
   }
 
+  Meaning read_charge(const PaymentNotice& notice, Reader& reader) override {
+    if (notice.status() == "succeeded") return reader.succeeded(notice.charge_id());
+    if (notice.status() == "failed") return reader.failed(notice.charge_id());
+    if (notice.status() == "refund_failed")
+      return reader.needs_operator("the refund failed; repay the customer in another way");
+    return reader.still_open();
+  }
+
   FinishChargeResult finish_charge(const PaymentNotice& notice, Step& step, const State& state) override {
     // A payment that was declined at once has never been pending, and may still be paid. It is then
     // refunded, which needs no lines.
     const auto payment = state.has<PaymentPending>()
                              ? quadrille::from<PaymentPending>(state.last<PaymentPending>(), notice)
                              : quadrille::from<PaymentPending, "lines">(state.last<PaymentDeclined>(), notice);
-    if (notice.status() == "succeeded") return book(payment, step);
-    if (notice.status() == "failed") return step.refuse<PaymentDeclined>("the payment failed", payment);
-    if (notice.status() == "refund_failed")
-      throw quadrille::Error(quadrille::Disposition::park, "the refund failed; repay the customer in another way");
-    return step.already_recorded();  // the wait goes on
+    if (step.meaning().has_succeeded()) return book(payment, step);
+    return step.refuse<PaymentDeclined>("the payment failed", payment);
   }
 
   void withdraw_charge(const PaymentPending& payment, Step& step) override {

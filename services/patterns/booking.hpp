@@ -38,6 +38,9 @@ struct Checkout : steps::Checkout {
   void routes(quadrille::Edge& edge) const override {
     edge.notice<ConfirmPayment>("/paid", "Confirm", {.id = "id", .data = "data", .verify = has_token});
   }
+  Meaning read_confirm(const ConfirmPayment& notice, Reader& reader) override {
+    return notice.status() == "paid" ? reader.succeeded(notice.receipt()) : reader.still_open();
+  }
 };
 
 }  // namespace booking

@@ -22,11 +22,16 @@ struct Payment : steps::Payment {
     return from<PaymentCharged>(pending);
   }
 
+  Meaning read_charge(const PaymentNotice& notice, Reader& reader) override {
+    if (notice.status() == "succeeded") return reader.succeeded(notice.charge_id());
+    if (notice.status() == "failed") return reader.failed(notice.charge_id());
+    return reader.still_open();
+  }
+
   FinishChargeResult finish_charge(const PaymentNotice& notice, Step& step, const State& state) override {
-    if (notice.status() == "failed") return step.refuse<PaymentDeclined>("the payment failed");
-    if (notice.status() != "succeeded") return step.already_recorded();  // the wait goes on
+    if (!step.meaning().has_succeeded()) return step.refuse<PaymentDeclined>("the payment failed");
     if (state.has<PaymentPending>()) return from<PaymentCharged>(state.last<PaymentPending>(), notice);
-    return from<PaymentCharged, "item">(notice);  // the charge had its result at once, so nothing is shipped for this
+    return from<PaymentCharged, "item">(notice);  // it was declined at once, so it is refunded and nothing is shipped
   }
 
   void withdraw_charge(const PaymentPending& pending, Step& step) override {

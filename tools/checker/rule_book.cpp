@@ -163,7 +163,7 @@ const std::vector<RuleText>& rule_book() {
        "deadline."},
       {"QDR163", "an uncompensated late success",
        "The step succeeds after a timeout has ended the saga, and its effect is never compensated.",
-       "Let the timeout lead to the step's compensation before the saga ends."},
+       "Let the timeout lead to the step's compensation before the saga ends. A waiting pivot declares late_success."},
       {"QDR164", "conflicting ends on parallel branches", "One run may be COMPLETED and CANCELLED.",
        "Let the two exclude each other: one step with a oneof, or settles."},
       {"QDR165", "a state that depends on step order",

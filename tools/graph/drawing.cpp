@@ -89,18 +89,23 @@ Edge event_edge(const checker::Graph& graph, std::string from, std::string to, c
   return {std::move(from), std::move(to), {type.short_name}, type.failure ? Line::failure : Line::forward, "", {event}};
 }
 
+static std::string interval_text(const contract::Step& timer) {
+  const bool repeats = timer.timeout && timer.timeout->every.count() > 0;
+  return repeats ? ", then every " + duration_text(timer.timeout->every) : "";
+}
+
 Edge edge_to_step(const checker::Graph& graph, std::string from, checker::Graph::Node step,
                   checker::Graph::Node event) {
   const auto& timeout = graph.step(step).timeout;
   if (!timeout) return event_edge(graph, std::move(from), graph.label(step), event);
-  const auto when = duration_text(timeout->after) + " after " + graph.label(event);
+  const auto when = duration_text(timeout->after) + " after " + graph.label(event) + interval_text(graph.step(step));
   return {std::move(from), graph.label(step), {when}, Line::timer};
 }
 
 Edge timer_edge(const checker::Graph& graph, checker::Graph::Node step, checker::Graph::Node timer) {
   const auto when =
       graph.by_person(timer) ? "by an operator" : "after " + duration_text(graph.step(timer).timeout->after);
-  return {graph.label(step), graph.label(timer), {when}, Line::timer};
+  return {graph.label(step), graph.label(timer), {when + interval_text(graph.step(timer))}, Line::timer};
 }
 
 std::string end_name(const contract::EventType& event, const std::string& saga) {

@@ -1,5 +1,6 @@
 #include "graph/folding.hpp"
 
+#include "contract/later_results.hpp"
 #include "core/short_name.hpp"
 #include "core/time_text.hpp"
 #include "history/generated_steps.hpp"
@@ -15,6 +16,8 @@ using history::Generated;
 Mark generated_mark(const checker::Graph& graph, checker::Graph::Node node, const Generated& origin) {
   const auto& first = graph.step(origin.first);
   const auto& written = graph.step(origin.written);
+  const auto* finisher = contract::finisher_of(*graph.model().find_participant(written.participant), written);
+  const auto late_success = finisher == nullptr ? v1::OrWaits::LATE_SUCCESS_UNSPECIFIED : finisher->late_success;
   Node mark{graph.label(origin.first), "on " + short_name(first.input), "", Kind::mark};
   if (origin.role == Generated::Role::notice) {
     mark.subtitle = "webhook, if " + short_name(written.pending);
@@ -24,12 +27,16 @@ Mark generated_mark(const checker::Graph& graph, checker::Graph::Node node, cons
   if (origin.role == Generated::Role::late_result) {
     const auto compensation = history::compensation_of(graph, written);
     mark.title = "late " + short_name(written.emits().front());
-    mark.subtitle = "is undone, nothing follows";
+    const bool is_undone = compensation >= 0 || late_success == v1::OrWaits::UNDONE;
+    mark.subtitle = is_undone ? "is undone, nothing follows" : "is parked for an operator";
+    if (compensation < 0 && late_success == v1::OrWaits::LATE_SUCCESS_UNSPECIFIED)
+      mark.subtitle = "is undone or parked";
     mark.side = Side::below;
     return {mark, compensation < 0 ? origin.written : compensation};
   }
   if (first.timeout) mark.title = "after " + duration_text(first.timeout->after);
   mark.subtitle = "unless " + written.name + " decided";
+  if (late_success == v1::OrWaits::IRREVERSIBLE) mark.subtitle = "if " + written.name + " can be withdrawn";
   if (node != origin.first) mark.folded = {graph.label(node)};
   return {mark, graph.next(node).front()};
 }

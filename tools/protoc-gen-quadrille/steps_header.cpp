@@ -4,6 +4,7 @@
 #include "contract/cpp_names.hpp"
 #include "contract/declared.hpp"
 #include "contract/fingerprint.hpp"
+#include "contract/identity.hpp"
 #include "contract/later_results.hpp"
 #include "contract/short_form.hpp"
 #include "cpp_text.hpp"
@@ -28,6 +29,7 @@ class ClassWriter {
       steps_.push_back({step, {service, model, participant, step}});
       if (!has_short_code()) steps_.back().types.result.clear();
       hidden_.insert(step.rpc + "Result");
+      if (step.may_have_reader()) hidden_.insert({"Meaning", "NoReader", "Reader", "ReadersOf"});
     }
     for (int i = 0; i < service.file()->service_count(); ++i)
       for (const auto* ending : {"", "With"}) hidden_.insert(plain_class_name(*service.file()->service(i)) + ending);
@@ -49,9 +51,15 @@ class ClassWriter {
       line("  using " + step.declared.rpc +
            "Result = " + (types.empty() ? output(step) : "::quadrille::Result<" + type_list(types) + ">") + ";");
     }
+    if (has_readers()) {
+      line("  using Meaning = ::quadrille::Meaning;");
+      line("  using Reader = ::quadrille::Reader;");
+    }
     line(" private:");
-    for (const auto& step : steps_)
+    for (const auto& step : steps_) {
+      if (step.declared.may_have_reader()) declare_reader(step);
       if (!step.declared.passes_on) declare(step);
+    }
     line("");
     line(
         "  // The rest is not for your code. It explains mistakes to the compiler, and gives the runtime a table of "
@@ -60,6 +68,7 @@ class ClassWriter {
     line(" public:");
     line("  using Generated = " + name + "With;");
     write_checks();
+    if (has_readers()) write_readers();
     write_table();
     write_contract();
     line("};");
@@ -127,7 +136,31 @@ class ClassWriter {
   }
   [[nodiscard]] static bool can_withdraw(const Step& step) { return !step.declared.finishes.empty(); }
   [[nodiscard]] bool needs_no_code(const Step& step) const {
-    return contract::late_step_of(participant_, step.declared) != nullptr;
+    const auto* finisher = contract::late_step_of(participant_, step.declared);
+    return finisher != nullptr && finisher->late_success != v1::OrWaits::UNDONE;
+  }
+  [[nodiscard]] bool has_readers() const {
+    return std::ranges::any_of(participant_.steps, &contract::Step::may_have_reader);
+  }
+  [[nodiscard]] std::string has_reader(const Step& step) const {
+    return "QUADRILLE_HAS_READER(" + contract::reader_function(step.declared) + ", " + trigger(step) + ")";
+  }
+
+  void declare_reader(const Step& step) {
+    line("  // Says what a " + trigger(step) + " means, before " + step.declared.rpc + " runs:");
+    line("  virtual Meaning " + contract::reader_function(step.declared) + "(const " + trigger(step) +
+         "&, Reader& r)\t{ return NoReader(r); }");
+  }
+
+  void write_readers() {
+    line("  template <class Service>");
+    line("  static std::vector<std::string> ReadersOf() {");
+    line("    std::vector<std::string> steps;");
+    for (const auto& step : steps_)
+      if (step.declared.may_have_reader())
+        line("    if (" + has_reader(step) + ")\tsteps.emplace_back(\"" + step.declared.name + "\");");
+    line("    return steps;");
+    line("  }");
   }
 
   void declare(const Step& step) {
@@ -148,7 +181,7 @@ class ClassWriter {
     if (!can_withdraw(step)) return;
     line("  // Called when a compensation, a timeout or a cancellation ends the wait of " + step.declared.finishes +
          ":");
-    line("  virtual void " + withdraw_function(step) + "(const " + pending(step) + "&, Step&) {}");
+    line("  virtual void " + withdraw_function(step) + "(const " + pending(step) + "&, Step& s) { NoCode(s); }");
   }
 
   /// Other steps have decided how the saga ends, so this one cannot refuse, and nothing undoes it.
@@ -196,6 +229,13 @@ class ClassWriter {
       line(std::string("    static_assert(QUADRILLE_HAS_") + (declared.passes_on ? "NO_CODE(" : "CODE(") +
            types.function + ", " + inputs(step) + "),\t" +
            contract::cpp_literal(declared.rpc + " in " + types.place + ": " + hint) + ");");
+      if (declared.finishes.empty()) continue;
+      line("    static_assert(" + has_reader(step) + ",\t" +
+           contract::cpp_literal(declared.finishes + " waits for a notice: add Meaning " +
+                                 contract::reader_function(declared) + "(const " + trigger(step) +
+                                 "&, Reader& reader) override, and return reader.succeeded(ID), reader.failed(ID) or "
+                                 "reader.still_open()") +
+           ");");
     }
     line("  }");
   }
@@ -212,11 +252,17 @@ class ClassWriter {
       if (!step.types.reason.empty()) arguments.push_back(step.types.reason);
       const auto row =
           step.declared.passes_on ? "without_code<" + output(step) : "with_code<" + output(step) + ", " + inputs(step);
+      std::string ends = ")";
+      if (step.declared.may_have_reader()) {
+        line("        Rows::template reading<" + trigger(step) + ">(\t[](auto& self, auto&... in) { return self." +
+             contract::reader_function(step.declared) + "(in...); },");
+        ends += ")";
+      }
       if (can_withdraw(step))
         line("        Rows::template withdrawing<" + pending(step) + ">(\t[](auto& self, auto&... in) { self." +
              withdraw_function(step) + "(in...); },");
       const auto start = "        Rows::template " + row + ">(";
-      const auto rest = join(arguments, ", ") + (can_withdraw(step) ? "))," : "),");
+      const auto rest = join(arguments, ", ") + ends + (can_withdraw(step) ? ")," : ",");
       line(start + (start.size() + rest.size() > 120 ? "\t" : "") + rest);
     }
     line("    };");

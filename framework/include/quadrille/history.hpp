@@ -12,9 +12,6 @@ namespace quadrille {
 
 /// @cond
 namespace detail {
-/// True while this thread runs a step only to learn what a repeated notice means. Such a run commits nothing.
-inline thread_local bool is_in_discarded_run = false;
-
 struct AbsentEvent : Error {
   explicit AbsentEvent(const std::string& name)
       : Error(Disposition::park,
@@ -37,8 +34,7 @@ class EventHistory {
   /// The last event of this type. Throws Error(park) if there is none, because its amounts would read as 0.
   template <class Event>
   [[nodiscard]] const Event& last() const {
-    if (!has<Event>() && !detail::is_in_discarded_run)
-      throw detail::AbsentEvent(std::string(Event::descriptor()->name()));
+    if (!has<Event>()) throw detail::AbsentEvent(std::string(Event::descriptor()->name()));
     return entry<Event>().event;
   }
   template <class Event>

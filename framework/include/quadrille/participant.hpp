@@ -150,6 +150,11 @@ class Participant {
                                                                           const Aggregate& aggregate, Step& step) = 0;
   /// Override to register how events of old are read (upcast.hpp). Asked once, at start.
   virtual void upcasters(Upcasters&) const {}
+
+  /// @cond
+  /// The steps whose reader its class overrides; see detail::inspected().
+  std::vector<std::string> quadrille_readers;
+  /// @endcond
 };
 
 namespace detail {
@@ -157,6 +162,15 @@ namespace detail {
 template <class Service>
 constexpr void require_steps() {
   if constexpr (requires { Service::template RequireStepsOf<Service>(); }) Service::template RequireStepsOf<Service>();
+}
+
+/// Notes what only the participant's own type can tell.
+template <class Service>
+Service& inspected(Service& participant) {
+  require_steps<Service>();
+  if constexpr (requires { Service::template ReadersOf<Service>(); })
+    participant.quadrille_readers = Service::template ReadersOf<Service>();
+  return participant;
 }
 
 class StepsBase;

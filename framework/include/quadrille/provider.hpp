@@ -1,5 +1,6 @@
 #pragma once
 
+#include "quadrille/reader.hpp"
 #include "quadrille/step.hpp"
 
 #include <nlohmann/json.hpp>
@@ -75,10 +76,8 @@ class ProviderAnswer {
  private:
   friend class Provider;
   enum class Kind : std::uint8_t { success, declined, missing, lost };
-  ProviderAnswer(std::string call, std::string_view recorded, bool requires_json, std::shared_ptr<bool> is_used);
+  ProviderAnswer(std::string call, std::string_view recorded, bool requires_json);
   void require_examined() const;
-  /// Precedes each use of the content.
-  void use() const;
   [[nodiscard]] const nlohmann::json* find(std::string_view member) const;
 
   std::string call_;
@@ -87,8 +86,7 @@ class ProviderAnswer {
   nlohmann::json json_;
   nlohmann::json headers_;
   mutable bool is_examined_ = true;
-  int exceptions_ = 0;             ///< in flight when it was made
-  std::shared_ptr<bool> is_used_;  ///< tells the runtime that the step's result may depend on this answer
+  int exceptions_ = 0;  ///< in flight when it was made
 };
 
 /// A complete response, as ProviderOptions::judge sees it.
@@ -184,6 +182,18 @@ class Provider {
   /// Reads something, as a Step::read(). `query` is encoded like a form.
   [[nodiscard]] ProviderAnswer get(Step& step, const ProviderPath& path, const nlohmann::json& query = {},
                                    const ProviderCall& call = {}) const;
+
+  /// The same while a notice is read.
+  [[nodiscard]] ProviderAnswer get(Reader& reader, const ProviderPath& path, const nlohmann::json& query = {},
+                                   const ProviderCall& call = {}) const {
+    return get(reader.step_, path, query, call);
+  }
+  /// Asks for a status that the provider's API gives only to a POST. The request must change nothing there.
+  [[nodiscard]] ProviderAnswer inquire(Reader& reader, const ProviderPath& path, const nlohmann::json& body = {},
+                                       ProviderCall call = {}) const {
+    call.only_reads = true;
+    return post(reader.step_, path, body, call);
+  }
 
   /// Lets a test send real requests to its own server. Call it before the first request.
   void connect_to(const std::string& url, const std::string& token = {});

@@ -17,15 +17,7 @@ int run(int argc, char** argv, Participant& participant, const Edge& edge = {});
 
 template <detail::ImplementsSteps Service>
 int run(int argc, char** argv, Service& participant, const Edge& edge = {}) {
-  detail::require_steps<Service>();
-  return run(argc, argv, static_cast<Participant&>(participant), edge);
-}
-
-template <class Service>
-int run(int argc, char** argv, const Edge& edge = {}) {
-  detail::require_steps<Service>();
-  Service service;
-  return run(argc, argv, static_cast<Participant&>(service), edge);
+  return run(argc, argv, static_cast<Participant&>(detail::inspected(participant)), edge);
 }
 
 namespace detail {
@@ -36,9 +28,16 @@ struct Runnable {
 };
 
 template <class Service>
+std::unique_ptr<Participant> make_participant() {
+  return std::unique_ptr<Participant>(&inspected(*new Service()));
+}
+
+/// Reports an Error of the participant's constructor, such as that of a Provider, as a wrong set-up.
+int run_new(int argc, char** argv, std::unique_ptr<Participant> (*make)(), const Edge& edge);
+
+template <class Service>
 Runnable runnable() {
-  require_steps<Service>();
-  const auto make = [] { return std::unique_ptr<Participant>(new Service()); };
+  const auto make = &make_participant<Service>;
   if constexpr (requires { Service::service_descriptor(); })
     return {&Service::service_descriptor(), make};
   else
@@ -48,6 +47,11 @@ Runnable runnable() {
 int run_several(int argc, char** argv, const std::vector<Runnable>& participants);
 
 }  // namespace detail
+
+template <class Service>
+int run(int argc, char** argv, const Edge& edge = {}) {
+  return detail::run_new(argc, argv, &detail::make_participant<Service>, edge);
+}
 
 /// Runs the participant that `--participant` or QUADRILLE_PARTICIPANT names. Without either, it runs all of them, each
 /// in a process of its own, and restarts one that crashes. `--help` shows how to give each its database.

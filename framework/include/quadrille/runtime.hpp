@@ -54,7 +54,7 @@ class Runtime {
   explicit Runtime(Service& participant, const std::multimap<std::string, std::string>& settings = {}, Edge edge = {})
       : Runtime(participant, {reinterpret_cast<const std::byte*>(std::addressof(participant)), sizeof(Service)},
                 settings, std::move(edge)) {
-    if constexpr (detail::ImplementsSteps<Service>) detail::require_steps<Service>();
+    if constexpr (detail::ImplementsSteps<Service>) detail::inspected(participant);
   }
   ~Runtime();
   Runtime(const Runtime&) = delete;

@@ -57,6 +57,10 @@ class Step : protected detail::StepRuntime {
   };
   /// The round of the loop that this step bounds, or else of the innermost loop around it.
   [[nodiscard]] virtual Round round() const { return {}; }
+  /// What the step's Reader has made of its command, so that the step need not ask the provider again. Throws
+  /// Error(park) in a step without a reader.
+  [[nodiscard]] const Meaning& meaning() const { return step_runner().meaning(); }
+
   /// The participant's log, with the ids of this run in each line.
   [[nodiscard]] StepLog log() const { return StepLog(step_runner()); }
   /// @}
@@ -226,7 +230,6 @@ class Step : protected detail::StepRuntime {
 
   template <class Function>
   auto answer_of(detail::OutsideCall made, const Function& function) -> decltype(function(std::string())) {
-    made.returns_nothing = std::is_void_v<decltype(function(std::string()))>;
     auto answer = detail::typed_call(function, [&](std::string type, detail::OutsideCall::Function encoding) {
       made.answer_type = std::move(type);
       made.function = std::move(encoding);

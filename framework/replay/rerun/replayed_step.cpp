@@ -107,7 +107,6 @@ void ReplayedStep::run_changed_query(const Effect& query, const Effect* recorded
 const ReplayedStep::Effect* ReplayedStep::answer_sql(const Effect& sql, const Effect* recorded,
                                                      const Execute& execute) const {
   const auto& statement = sql.argument(0);
-  if (runner().only_compares() && !asks_for_rows(statement)) return nullptr;
   const bool is_query = asks_for_rows(statement) || (recorded != nullptr && !recorded->row().empty());
   if (recorded != nullptr)
     for (const auto& earlier : watch_.record->effect()) {
@@ -157,10 +156,7 @@ void ReplayedStep::perform(Effect& effect, const Execute& execute) const {
   const auto* recorded = watch_.effects.match(effect);
   auto& performed = watch_.performed.emplace_back(effect);
   const bool is_call = function == "outside";
-  // The run of a repeated notice has changed nothing, whatever its record lists.
-  const bool is_discarded = runner().only_compares() && has_result(recorded);
   const auto* answer = is_call             ? answer_call(effect, recorded, execute)
-                       : is_discarded      ? recorded
                        : function == "sql" ? answer_sql(effect, recorded, execute)
                                            : answer_resource(effect, recorded, execute);
   if (answer != nullptr) {

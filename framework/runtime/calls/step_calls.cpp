@@ -55,7 +55,6 @@ std::string name_of_run(const contract::Step& step, const Scope& scope) {
 std::string command_suffix(const std::string& idempotency_key) { return ":c" + sha256(idempotency_key).substr(0, 12); }
 
 StepCalls::StepCalls(const Run& run) : run_(run) {
-  if (run_.cause.earlier_success) step_time_ = run_.cause.earlier_success->step_time;
   for (const auto& call : records_)
     if (call.stands() && call.job == job()) step_time_ = call.step_time;
 }
@@ -419,13 +418,8 @@ void StepCalls::reach_provider(const std::string& provider, const std::function<
 
 std::string withdrawal_timer_id(const std::string& pending_id) { return name_uuid(withdrawal_of(pending_id)); }
 
-std::vector<CallRecord> StepCalls::of_other_jobs() const {
-  std::vector<CallRecord> calls;
-  run_.database.read([&](Transaction& transaction) {
-    calls = transaction.calls().of_saga(run_.cause.saga_id, "", index_key(run_.cause.key));
-  });
-  std::erase_if(calls, [this](const CallRecord& call) { return call.job == job(); });
-  return calls;
+bool StepCalls::has_open_call() const {
+  return std::ranges::any_of(records_, [this](const CallRecord& call) { return is_own(call) && call.is_open(); });
 }
 
 void StepCalls::withdraw(const Deadline& timer, const std::function<Withdrawn()>& function) {

@@ -57,8 +57,8 @@ class StepCalls {
   void close_withdrawal();
   /// The step ends with an error of the runtime, even if it catches that.
   [[nodiscard]] bool is_stopped() const { return stop_ != nullptr; }
-  /// The stored calls of the saga on this aggregate, without those of the running job.
-  [[nodiscard]] std::vector<CallRecord> of_other_jobs() const;
+  /// An earlier attempt has made a call whose outcome the step has yet to record.
+  [[nodiscard]] bool has_open_call() const;
   /// As CallRecord::request has it.
   [[nodiscard]] static std::string stored_request(std::string_view request);
 

@@ -11,7 +11,6 @@
 #include "http/body.hpp"
 #include "runtime/calls/step_calls.hpp"
 #include "runtime/commands/cancellation.hpp"
-#include "runtime/commands/first_notice.hpp"
 #include "runtime/commands/responses.hpp"
 #include "runtime/commands/submitted_calls.hpp"
 #include "runtime/engine/timer_retry.hpp"
@@ -231,9 +230,13 @@ bool CommandJob::join_saga(JobRows& rows) {
   }
   // Without `continues` in the contract the wait is only inferred, and the step's own code decides about the command.
   if (wait_.state == Wait::State::open || step_.declared->wait_is_inferred) return true;
-  // A notice after a success may be a second payment. The sender of a plain command gets a refusal instead.
-  const bool may_be_second_payment = about.is_notice && !wait_.success.empty();
-  if (may_be_second_payment && prepare_comparison(rows.transaction)) return true;
+  // A notice after the wait may repeat its result, or be a second payment. The sender of a plain command gets a
+  // refusal.
+  if (about.is_notice && !wait_.may_still_open() && step_.declared->may_have_reader() &&
+      !context_.part.orchestrates()) {
+    cause_.ended_wait = wait_.has_succeeded ? history::WaitState::succeeded : history::WaitState::ended;
+    return true;
+  }
   if (wait_.state == Wait::State::over)
     context_.log.warn("late command refused: the wait ended with " + wait_.ended_by,
                       {.saga = cause_.saga_id, .step = step_name()});
@@ -287,17 +290,6 @@ http::Response CommandJob::refusal_without_open_wait() const {
                        "The wait for '" + value + "' ended with " + wait_.ended_by + ". Nothing was changed.");
 }
 
-bool CommandJob::prepare_comparison(Transaction& transaction) {
-  if (wait_.state != Wait::State::answered && wait_.state != Wait::State::over) return false;
-  const auto first = find_first_notice(transaction, *command_, wait_.success.back().id);
-  if (!first) return false;
-  repeats_first_notice_ = first->is_repeated;
-  if (repeats_first_notice_) return false;
-  if (context_.part.orchestrates()) return false;
-  cause_.earlier_success = std::make_shared<EarlierSuccess>(EarlierSuccess{wait_.success, first->step_time});
-  return true;
-}
-
 void CommandJob::decide(UnitOfWork& unit) const {
   if (const auto* aggregate = request_.may_access ? unit.state(about.key) : nullptr;
       aggregate != nullptr && !request_.may_access(*aggregate))
@@ -336,8 +328,6 @@ void CommandJob::record_refusal(Transaction& transaction, TimePoint now) const {
 
 void CommandJob::store_response(JobRows& rows, const Decision& decision) {
   objection_ = decision.events.empty() ? decision.tally.runs.back()->objection : "";
-  const bool ends_own_wait = !step_.declared->continues.empty() && step_.declared->finishes.empty();
-  if (about.is_notice && ends_own_wait) remember_first_notice(rows.transaction, context_.part, *command_, decision);
   const auto response = response_to_store(decision);
   stored_ = response.value_or(IdempotencyKeys::Entry());
   if (!response) return;
@@ -354,7 +344,7 @@ std::optional<IdempotencyKeys::Entry> CommandJob::response_to_store(const Decisi
   if (!decision.events.empty()) return Entry{request_.hash, 201, receipt};
   const auto& run = *decision.tally.runs.back();
   // Nothing has happened, so a resend may run again.
-  if (!has_effect(run) || !objection_.empty()) return std::nullopt;
+  if (run.has_only_read || !has_effect(run) || !objection_.empty()) return std::nullopt;
   // A provider would send its webhook again after any answer but a success.
   if (!run.already_recorded || request_.webhook) return Entry{request_.hash, 200, receipt};
   const auto detail = "Step " + step_name() + " has nothing new to record for '" + about.key + "'.";

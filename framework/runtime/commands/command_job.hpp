@@ -55,15 +55,13 @@ class CommandJob : public Job {
   /// Not empty if the job was not admitted because an earlier attempt has generated this key for the aggregate.
   [[nodiscard]] const std::string& earlier_key() const { return earlier_key_; }
   /// The command has found its saga, whose wait is over.
-  [[nodiscard]] bool is_refused_for_good() const { return refusal_ && !wait_.may_still_open(); }
+  [[nodiscard]] bool is_refused_for_good() const { return (refusal_ || cause().ended_wait) && !wait_.may_still_open(); }
   /// Leaves a step record in that case.
   void record_refusal(Transaction& transaction, TimePoint now) const;
 
  protected:
   /// Its idempotency key has a stored response.
   [[nodiscard]] bool is_replayed() const { return is_replayed_; }
-  /// It equals the notice that has ended its wait.
-  [[nodiscard]] bool repeats_first_notice() const { return repeats_first_notice_; }
   /// The next admit() looks at the wait again.
   void forget_refusal() { refusal_.reset(); }
 
@@ -86,8 +84,6 @@ class CommandJob : public Job {
   /// A query has no compensation, so no message tells this participant that the orchestrator has given up.
   [[nodiscard]] bool has_orchestrator_given_up(TimePoint now) const;
   [[nodiscard]] http::Response refusal_without_open_wait() const;
-  /// For a notice that follows its step's success. False if it is known without a run what the notice means.
-  [[nodiscard]] bool prepare_comparison(Transaction& transaction);
   [[nodiscard]] http::Response stored_response() const;
   [[nodiscard]] http::Response response_without_run() const;
   [[nodiscard]] http::Response response_to_failure(Failure failure) const;
@@ -103,7 +99,6 @@ class CommandJob : public Job {
   const IdempotencyKeys::Name name_;
   const std::optional<Deadline> timer_;  ///< set if that has started the job
   Wait wait_;
-  bool repeats_first_notice_ = false;
   std::string objection_;
   bool has_earlier_attempt_ = false;
   std::string earlier_key_;

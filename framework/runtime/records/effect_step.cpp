@@ -60,7 +60,7 @@ void EffectStep::perform_change(Effect& effect, const std::function<void()>& exe
   auto& runner = static_cast<StepRunner&>(step_runner());
   const auto earlier_changes = runner.changes().size();
   perform(effect, execute);
-  if (runner.runs_for_its_events()) runner.changes().note(effect, earlier_changes);
+  if (!runner.is_withdrawing()) runner.changes().note(effect, earlier_changes);
 }
 
 std::int64_t EffectStep::perform_numeric(Effect effect, const std::function<std::int64_t()>& execute) const {

@@ -160,7 +160,7 @@ void store_step_records(Transaction& transaction, const Tally& tally) {
     const bool is_refused = !run->effects_known &&
                             run->error_class == std::string_view(name_of(ReasonClass::business)) &&
                             run->step != nullptr && run->step->start == contract::Start::command;
-    if (run->cause.earlier_success) continue;  // it has run only to compare a notice with that, and was undone
+    if (run->cause.ended_wait) continue;  // it is recorded as a refused command
     if (!has_saga || is_refused || run->record.saga_id().empty()) continue;
     records.push_back({run->record.saga_id(), run->effects_known ? run->record.SerializeAsString()
                                                                  : unobserved_record(*run).SerializeAsString()});

@@ -24,7 +24,7 @@ struct RecordedRun {
   std::string error_class;
   std::string public_error;    ///< for its span: also without the personal data of its aggregates
   std::string objection;       ///< StepRunner::objection()
-  bool needs_inquiry = false;  ///< StepRunner::needs_inquiry()
+  bool has_only_read = false;  ///< StepRunner::has_only_read()
   bool had_nothing_to_undo = false;
   bool already_recorded = false;
   bool effects_known = true;  ///< false: its step record has only the error, and a rerun ignores it
@@ -46,11 +46,6 @@ class StepRecorder final : public EffectStep {
   [[nodiscard]] AlreadyRecorded already_recorded() override {
     run_.already_recorded = true;
     return EffectStep::already_recorded();
-  }
-  /// A rerun has no stored calls, so it makes only the run that follows a trial.
-  void forget_trial_run() {
-    run_.record.clear_effect();
-    bytes_ = run_.record.command().size();
   }
   /// Whether the exception being handled is the one that the last effect threw.
   [[nodiscard]] bool last_effect_threw() const { return last_error_ == std::current_exception(); }

@@ -11,12 +11,6 @@
 
 namespace quadrille::runtime {
 
-/// The success of a step with `continues`, as a later notice finds it.
-struct EarlierSuccess {
-  std::vector<history::Fact> events;  ///< see Wait::success
-  TimePoint step_time;                ///< Step::now() of its run, which a comparison gets again
-};
-
 /// What led to a run of a step.
 struct Cause {
   std::string key;      ///< of the aggregate that decides
@@ -34,8 +28,8 @@ struct Cause {
   bool is_scenario = false;          ///< a unit test, whose triggers have neither a saga nor a history of their own
   bool withdraws = false;            ///< only the withdrawal of the step runs, for the pending event `id`
   bool is_paid = false;  ///< of a withdrawal: the success has arrived, so its call is refused without being sent
-  /// Set for a notice whose wait has ended with a success. Its step runs only to be compared with that.
-  std::shared_ptr<const EarlierSuccess> earlier_success{};
+  /// Of a notice for a step with `continues` whose wait is no longer open. The notice is only read.
+  std::optional<history::WaitState> ended_wait{};
 };
 
 }  // namespace quadrille::runtime

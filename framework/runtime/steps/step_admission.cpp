@@ -9,7 +9,7 @@ namespace {
 
 bool needs_facts(const Part& part, const contract::Step& step, const Cause& cause) {
   if (part.rules().need_facts(step) || cause.withdraws) return true;
-  return !step.copies.empty() || step.wait_is_inferred;
+  return !step.copies.empty() || step.wait_is_inferred || step.may_have_reader();
 }
 
 /// In a scenario, a command begins another story, and the events of a shared aggregate may be of any saga.

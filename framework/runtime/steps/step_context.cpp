@@ -23,7 +23,7 @@ StepContext::StepContext(const PlannedStep& step, StepRunner& runner)
       round_(round_of(step, scope_)) {}
 
 AlreadyRecorded StepContext::already_recorded() {
-  nothing_new_ = !runner_.only_compares() || runner_.is_discarded();  // a real run may follow a comparison
+  nothing_new_ = true;
   runner_.note_nothing_new();
   return {};
 }
@@ -59,7 +59,7 @@ bool StepContext::hold(std::string_view resource, std::int64_t amount) {
   }
   if (holds) held_.emplace(resource);
   note({Use::place, std::string(resource), before, holds});
-  return holds || runner_.only_compares();
+  return holds;
 }
 
 std::int64_t StepContext::use_resource(Use kind, std::string_view resource, std::int64_t amount) const {
@@ -88,17 +88,17 @@ bool StepContext::resize_hold(std::string_view resource, std::int64_t amount) co
 }
 
 void StepContext::note(Change change) {
-  if (runner_.runs_for_its_events()) changes_.push_back(std::move(change));
+  if (!runner_.is_withdrawing()) changes_.push_back(std::move(change));
 }
 
 void StepContext::note_exchange() {
-  if (!runner_.runs_for_its_events()) return;
+  if (runner_.is_withdrawing()) return;
   if (!changes_.empty()) changes_.back().is_exchange = true;
   runner_.changes().note_exchange();
 }
 
 void StepContext::on_undo(std::function<void()> undone) {
-  if (runner_.runs_for_its_events() && !changes_.empty()) changes_.back().undone = std::move(undone);
+  if (!runner_.is_withdrawing() && !changes_.empty()) changes_.back().undone = std::move(undone);
 }
 
 void StepContext::undo(const Change& change) {
@@ -123,7 +123,6 @@ void StepContext::undo(const Change& change) {
 void StepContext::undo_resources() {
   if (runner_.is_withdrawing())
     throw Error(Disposition::park, "a withdrawal cannot call undo_changes(); change nothing until you know that it stays", ReasonClass::contract);
-  if (!runner_.runs_for_its_events()) return;
   for (const auto& change : changes_ | std::views::reverse) undo(change);
   changes_.clear();
   held_.clear();
@@ -157,8 +156,7 @@ std::int64_t StepContext::settle(std::string_view resource) { return end_hold(Us
 bool StepContext::add(std::string_view resource, std::int64_t delta) {
   const bool done = use_resource(Use::add, resource, delta) != 0;
   note({Use::add, std::string(resource), delta, done});
-  // The recorded success may have taken the last of it.
-  return done || runner_.repeats_success();
+  return done;
 }
 
 std::chrono::milliseconds StepContext::from_this_attempt(std::chrono::milliseconds delay) const {
@@ -191,14 +189,7 @@ void StepContext::set_timer(std::string_view timer_step, std::optional<std::chro
 
 std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<const std::string> parameters) {
   uses_sql_ = true;
-  std::vector<Row> rows;
-  try {
-    rows = database().sql(statement, part_.parameter_types().encoded(statement, parameters, database(), now_));
-  } catch (const SqlError&) {
-    // A deferred write of such a run is never sent, so no other write without a result may end it either.
-    if (runner_.only_compares() && !asks_for_rows(statement)) return rows;
-    throw;
-  }
+  auto rows = database().sql(statement, part_.parameter_types().encoded(statement, parameters, database(), now_));
   if (statement == detail::undo_sql_statement) return rows;  // the store keeps the resources as they are
   if (const auto control = control_of(statement); control == SqlControl::begin || control == SqlControl::savepoint)
     first_savepoint_ = std::min(first_savepoint_, changes_.size());

@@ -1,6 +1,7 @@
 #include "runtime/steps/step_runner.hpp"
 
 #include "contract/declared.hpp"
+#include "contract/identity.hpp"
 #include "contract/key_field.hpp"
 #include "contract/later_results.hpp"
 #include "contract/orchestration.hpp"
@@ -38,37 +39,66 @@ bool lets_clients_cancel(const google::protobuf::FileDescriptor& contract) {
 
 MessagePtr StepRunner::run(const detail::StepEntry& entry, const Message& trigger, Step& step,
                            const detail::StepCode& code) {
-  const auto run_step = [&] { return run_code(entry, trigger, step, code); };
-  const bool is_later_result = follows_result();
+  MessagePtr outcome;
   if (run_.cause.withdraws) {
-    // A timer repeats only the withdrawal that has failed, and not the step.
-    withdrawals_.retry(code);
-  } else if (run_.cause.earlier_success) {
-    // A notice after a success is a repetition or a second payment, and only the step's result tells which.
-    objection_ = later_result_.compare_with_success(trigger, run_step);
-  } else if (is_later_result) {
-    // The wait has ended, so nothing may be recorded but a late success. The code may run several times to find out.
-    auto ending = later_result_.run_after_wait(trigger, [&] {
-      if (forget_trial_run_ && !only_compares()) forget_trial_run_();
-      return run_step();
-    });
-    objection_ = std::move(ending.objection);
-    if (ending.late_success) return std::move(ending.late_success);
+    withdrawals_.retry(code);  // a timer repeats only the withdrawal that has failed, and not the step
   } else {
-    // The usual run. If its event ends another step's wait, what that step has asked a provider for is withdrawn.
-    auto outcome = run_step();
-    const bool has_event = !notes_.has_nothing_new;
-    if (has_event) withdrawals_.after_rival(code, *outcome);
-    return outcome;
+    read_notice(code);
+    outcome = notice_ ? run_for_notice(entry, trigger, step, code) : run_and_withdraw(entry, trigger, step, code);
   }
+  if (outcome) return outcome;
   static_cast<void>(step.already_recorded());
   return MessagePtr(entry.outcome->New());
 }
 
-bool StepRunner::follows_result() {
-  if (run_.step.finishes.empty()) return false;
-  if (admission_.verdict() == StepAdmission::Verdict::forbidden) return true;
-  return admission_.ruling().is_late || admission_.ruling().has_failed;
+void StepRunner::read_notice(const detail::StepCode& code) {
+  if (!code.read) return;
+  notes_.has_code = true;
+  auto meaning = code.read();
+  if (notes_.has_code)
+    notice_.emplace(run_, calls_, admission_, std::move(meaning));
+  else if (!run_.step.finishes.empty())
+    throw Error(Disposition::stop,
+                "step " + run_.step.name + " has no reader; override " + contract::reader_function(run_.step));
+}
+
+const Meaning& StepRunner::meaning() const {
+  if (notice_) return notice_->meaning();
+  throw Error(Disposition::park, "step " + run_.step.name + " asks for its meaning(), but has no reader",
+              ReasonClass::contract);
+}
+
+MessagePtr StepRunner::run_for_notice(const detail::StepEntry& entry, const Message& notice, Step& step,
+                                      const detail::StepCode& code) {
+  const auto& read = notice_.value();  // NOLINT(bugprone-unchecked-optional-access)
+  if (read.verdict() == NoticeVerdict::park_for_operator) throw Error(Disposition::park, read.meaning().reason);
+  read.require_payment_field(notice);
+  if (read.verdict() != NoticeVerdict::run && read.verdict() != NoticeVerdict::run_late) {
+    objection_ = read.objection();
+    has_only_read_ = true;
+    return nullptr;
+  }
+  auto outcome = run_and_withdraw(entry, notice, step, code);
+  if (!outcome || notes_.has_nothing_new) return nullptr;
+  read.check(*outcome);
+  // The provider has reported the result, so an operator no longer has to look after a withdrawal that it has refused.
+  if (read.brings_first_result()) calls_.close_withdrawal();
+  return read.verdict() == NoticeVerdict::run ? std::move(outcome) : read.as_late(*outcome);
+}
+
+MessagePtr StepRunner::run_and_withdraw(const detail::StepEntry& entry, const Message& trigger, Step& step,
+                                        const detail::StepCode& code) {
+  if (run_.cause.ended_wait) {
+    objection_ = "its wait is over, and no " + contract::reader_function(run_.step) + " tells a repetition from news";
+    return nullptr;
+  }
+  if (withdrawals_.needs_confirmation()) run_.database.begin_tentative();
+  auto outcome = run_code(entry, trigger, step, code);
+  if (notes_.has_nothing_new || withdrawals_.after_rival(code, *outcome)) return outcome;
+  run_.database.discard_changes();
+  is_discarded_ = true;
+  objection_ = "what the saga waits for is on its way, and cannot be withdrawn";
+  return nullptr;
 }
 
 MessagePtr StepRunner::run_code(const detail::StepEntry& entry, const Message& trigger, Step& step,
@@ -93,7 +123,7 @@ MessagePtr StepRunner::run_code(const detail::StepEntry& entry, const Message& t
 
   admission_.note_trigger(trigger);
   const auto verdict = admission_.verdict();
-  if (verdict == StepAdmission::Verdict::forbidden && !only_compares()) {
+  if (verdict == StepAdmission::Verdict::forbidden) {
     objection_ = admission_.ruling().because == nullptr ? "a rival had decided first" : admission_.ruling().reason();
     auto refusal = repeated_refusal(declared, admission_.ruling(), entry);
     return refusal ? std::move(refusal) : skip();
@@ -231,7 +261,6 @@ MessagePtr nothing_undone(const contract::Step& step, const detail::StepEntry& e
 void StepRunner::before_call() { ++notes_.begun_calls; }
 
 void StepRunner::note_effect(const control::v1::Effect& effect) {
-  later_result_.note_effect(effect);
   has_lost_answer_ |= effect.answer() == detail::lost_word;
   has_own_effect_ |= !is_withdrawing();
   notes_.has_database_error = effect.exception() != control::v1::Effect::NONE && effect.function() != "outside";
@@ -251,13 +280,8 @@ void StepRunner::log(detail::LogLevel level, std::string_view text) const {
 }
 
 void StepRunner::send(detail::OutsideCall& call) {
-  if (call.is_read) {
-    later_result_.note_read_from_provider();
-  } else if (run_.cause.is_paid) {
+  if (!call.is_read && run_.cause.is_paid)
     throw Error(Disposition::park, "the withdrawal was not sent again, because the success has arrived");
-  } else if (later_result_.intercept(call)) {
-    return;  // it has got the answer of an earlier run
-  }
   calls_.prepare(call.answer_type);
   // A read's answer is not stored, so a wrong prediction must not make the step run again and get another one.
   if (call.is_read) run_.database.defer_nothing();
@@ -268,8 +292,6 @@ void StepRunner::send(detail::OutsideCall& call) {
   };
   // A read changes nothing at its provider, so it needs neither an idempotency key nor a record.
   call.answer = call.is_read ? function("") : calls_.call(call.request, function, call.terms);
-  // A notice whose step has asked the provider may be news even if it equals an earlier one.
-  if (runs_command()) later_result_.note_own_answer(call);
 }
 
 StepDatabase& StepRunner::database() {

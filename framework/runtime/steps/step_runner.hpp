@@ -4,7 +4,7 @@
 #include "runtime/calls/step_calls.hpp"
 #include "runtime/steps/run_changes.hpp"
 #include "runtime/steps/step_admission.hpp"
-#include "runtime/waits/later_result.hpp"
+#include "runtime/waits/notice_run.hpp"
 #include "runtime/waits/withdrawals.hpp"
 
 namespace quadrille::runtime {
@@ -19,18 +19,13 @@ class StepRunner final : public detail::Runner {
 
   MessagePtr run(const detail::StepEntry& entry, const Message& trigger, Step& step,
                  const detail::StepCode& code) override;
-  /// `forget` removes the effects of a trial run from the step record, before the real run begins.
-  void on_end_of_trial(std::function<void()> forget) { forget_trial_run_ = std::move(forget); }
   void note_no_code() override { notes_.has_code = false; }
   void note_nothing_new() { notes_.has_nothing_new = true; }
-  /// These four are explained in LaterResult.
-  [[nodiscard]] bool only_compares() const { return later_result_.only_compares(); }
-  [[nodiscard]] bool repeats_success() { return later_result_.repeats_success(); }
-  [[nodiscard]] bool is_discarded() const { return later_result_.is_discarded(); }
-  [[nodiscard]] bool needs_inquiry(const Message& notice) const { return later_result_.needs_inquiry(notice); }
+  /// The step's changes have been undone, although it has not failed.
+  [[nodiscard]] bool is_discarded() const { return is_discarded_; }
+  /// The reader of its notice has run, and the step has not.
+  [[nodiscard]] bool has_only_read() const { return has_only_read_; }
   [[nodiscard]] bool is_withdrawing() const { return withdrawals_.is_running(); }
-  /// A comparison is rolled back, and a withdrawal stays whatever the step returns afterwards.
-  [[nodiscard]] bool runs_for_its_events() const { return !only_compares() && !is_withdrawing(); }
   /// The step has done nothing but a withdrawal, which has failed.
   [[nodiscard]] bool has_undone_all_effects() const { return withdrawals_.was_undone() && !has_own_effect_; }
   /// A call that is sent at most once has got no answer.
@@ -42,6 +37,7 @@ class StepRunner final : public detail::Runner {
 
   void before_call() override;
   [[nodiscard]] bool runs_command() const override { return run_.step.start == contract::Start::command; }
+  [[nodiscard]] const Meaning& meaning() const override;
   void note_no_reversal() override { calls_.note_no_reversal(); }
   [[nodiscard]] bool has_used_sql() const override { return changes_.has_statements(); }
   void keep_changes() override { changes_.keep(); }
@@ -66,8 +62,14 @@ class StepRunner final : public detail::Runner {
   [[nodiscard]] MessagePtr run_code(const detail::StepEntry& entry, const Message& trigger, Step& step,
                                     const detail::StepCode& code);
   [[nodiscard]] MessagePtr pass_on(const detail::StepEntry& entry, const Message& trigger);
-  /// The step finishes another one, and that wait has its result or has ended.
-  [[nodiscard]] bool follows_result();
+  /// Runs the reader of a command that answers a wait, if the step has one.
+  void read_notice(const detail::StepCode& code);
+  /// Null if nothing is recorded.
+  [[nodiscard]] MessagePtr run_for_notice(const detail::StepEntry& entry, const Message& notice, Step& step,
+                                          const detail::StepCode& code);
+  /// Also withdraws what the step's event leaves no longer awaited. Null if nothing is recorded.
+  [[nodiscard]] MessagePtr run_and_withdraw(const detail::StepEntry& entry, const Message& trigger, Step& step,
+                                            const detail::StepCode& code);
   /// Calls `code` for each event that the compensation undoes, newest first. Returns the last outcome.
   [[nodiscard]] MessagePtr undo_each(const detail::StepEntry& entry, const Message& trigger,
                                      const std::function<MessagePtr(const Message&)>& code);
@@ -82,11 +84,12 @@ class StepRunner final : public detail::Runner {
   StepAdmission admission_;
   RunNotes notes_;
   RunChanges changes_;
-  LaterResult later_result_{run_, calls_, admission_, notes_};
+  std::optional<NoticeRun> notice_;
   Withdrawals withdrawals_{run_, calls_, admission_, notes_, *this};
   bool has_lost_answer_ = false;
   bool has_own_effect_ = false;  ///< outside of a withdrawal
-  std::function<void()> forget_trial_run_;
+  bool is_discarded_ = false;
+  bool has_only_read_ = false;
   std::string objection_;
 };
 

@@ -84,6 +84,21 @@ void TimerPlan::write(Deadlines& deadlines) const {
   if (!armed.empty()) deadlines.arm(armed);
 }
 
+TimerPlan plan_repetition(const PlannedStep& step, const Cause& cause, Scope scope, TimePoint now) {
+  const auto& timeout = step.declared->timeout;
+  if (!timeout || timeout->every.count() == 0 || cause.withdraws) return {};
+  // Each reminder's mail needs an idempotency key of its own.
+  scope.add_repetition(step.declared->full_name());
+  return {.armed = {{.id = new_uuid(),
+                     .step = step.declared->name,
+                     .key = cause.key,
+                     .saga_id = cause.saga_id,
+                     .causation_id = cause.id,
+                     .hops = cause.hops,
+                     .traceparent = next_traceparent(scope.into(cause.traceparent)),
+                     .due_at = now + timeout->every}}};
+}
+
 TimerPlan plan_timers(const Part& part, const PlannedStep& step, const Cause& cause, const Scope& scope,
                       std::span<const Event> recorded, TimerRequests requests, TimePoint now,
                       const std::set<std::string>* newer_abilities) {

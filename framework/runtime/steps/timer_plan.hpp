@@ -29,6 +29,9 @@ struct TimerPlan {
                                     std::span<const Event> recorded, TimerRequests requests, TimePoint now,
                                     const std::set<std::string>* newer_abilities);
 
+/// The next run of a timer step with an interval. Empty for any other step.
+[[nodiscard]] TimerPlan plan_repetition(const PlannedStep& step, const Cause& cause, Scope scope, TimePoint now);
+
 /// Begins the ability by which a version tells older ones to cancel a timer when `step` records `event`. The timer's
 /// name follows. Stored: never rename.
 [[nodiscard]] inline std::string cancel_ability(const std::string& step, const std::string& event) {

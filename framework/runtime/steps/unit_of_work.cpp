@@ -213,7 +213,6 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
   StepRunner runner({part_, *step.declared, cause, scope, database_, journal_, now_}, loaded(cause.key).facts);
   StepContext context(step, runner);
   StepRecorder recorder(context, part_, step, trigger, cause, event_count(loaded(cause.key)), tally_);
-  runner.on_end_of_trial([&recorder] { recorder.forget_trial_run(); });
   tally_.runs.back()->record.set_snapshot_version(loaded(cause.key).restored);
   if (input != nullptr) {
     const telemetry::Stopwatch watch;
@@ -232,7 +231,7 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
     std::vector<google::protobuf::Message*> events;
     if (!context.nothing_new()) events = part_.events_of(step, *outcome);
     tally_.runs.back()->objection = runner.objection();
-    tally_.runs.back()->needs_inquiry = runner.needs_inquiry(*input);
+    tally_.runs.back()->has_only_read = runner.has_only_read();
     const auto& ruling = runner.admission().ruling();
     tally_.runs.back()->had_nothing_to_undo =
         !part_.orchestrates() && ruling.nothing_to_undo && ruling.to_withdraw.empty();
@@ -241,6 +240,7 @@ StepResult UnitOfWork::run(const PlannedStep& step, const google::protobuf::Mess
       tally_.runs.back()->has_lost_race = winner->step != nullptr && winner->step != step.declared;
     runner.review(events);
     if (!runner.is_discarded()) result.recorded = conclude(step, events, cause, context);
+    if (runner.objection().empty()) rows_.timers.add(plan_repetition(step, cause, scope, now_));
     if (result.recorded.empty()) ++tally_.steps[{running_step_, "nothing"}];
   }
   recorder.finish(result, events_, rows_.timers.armed);

@@ -33,13 +33,6 @@ void for_each_event(Transaction& transaction, const StreamName& stream, const Hi
   if (first_page.has_more) transaction.events().for_each(stream, visit, first_page.newest_or(0));
 }
 
-void note_success(const contract::EventType& type, const google::protobuf::Message& event, const std::string& id,
-                  Wait& wait) {
-  if (type.failure) return;
-  std::erase_if(wait.success, [&](const history::Fact& older) { return older.type == &type; });
-  wait.success.push_back({.type = &type, .payload = event.SerializeAsString(), .id = id});
-}
-
 /// The wait of a step that finishes another one opens with any event of that step. It never closes, because money can
 /// arrive at any time. The rules decide what the step may still record.
 Wait find_later_result(const Part& part, const PlannedStep& step, Transaction& transaction, const std::string& key,
@@ -106,7 +99,7 @@ class WaitReader {
     if (opens && is_its_round_) return open(event);
     advance(event, message, type);
     const bool is_of_this_wait = is_its_round_ && (is_for_newest_saga_ || is_of_its_saga(event));
-    if (is_own_event && is_of_this_wait) note_success(part_.event_type(type), message, event.id, wait_);
+    if (is_own_event && is_of_this_wait && !part_.event_type(type).failure) wait_.has_succeeded = true;
   }
 
   void open(const Event& event) {
@@ -144,7 +137,7 @@ class WaitReader {
     wait_ = {.state = Wait::State::over,
              .cause = cause_of(event),
              .ended_by = std::string(message.GetDescriptor()->name()),
-             .success = wait_.success};
+             .has_succeeded = wait_.has_succeeded};
   }
 
   [[nodiscard]] bool is_pending() const {

@@ -18,8 +18,7 @@ struct Wait {
   State state = State::unknown;
   Cause cause;           ///< continues the saga of the newest awaited event
   std::string ended_by;  ///< short name of the event
-  /// The newest event of each type that is a success of the step. They have only their type, payload and id.
-  std::vector<history::Fact> success{};
+  bool has_succeeded = false;
   TimePoint opened_at{};
 
   [[nodiscard]] bool may_still_open() const { return state == State::unknown || state == State::paused; }

@@ -26,26 +26,76 @@ bool is_final(const Error* error) {
   return error->reason_class() != ReasonClass::configuration;
 }
 
+bool is_irreversible(const contract::Step& finisher) { return finisher.late_success == v1::OrWaits::IRREVERSIBLE; }
+
+/// The waiting step has lost the answer that had the provider's reference.
+bool lacks_reference(const PlannedStep& finisher, const google::protobuf::Message& pending) {
+  return !finisher.correlation.empty() && string_field(pending, finisher.correlation).empty();
+}
+
+Deadline timer_for(const PlannedStep& finisher, const history::Fact& pending, const Cause& cause) {
+  return {.id = withdrawal_timer_id(pending.id),
+          .step = withdrawal_of(finisher.declared->finishes),
+          .key = cause.key,
+          .saga_id = cause.saga_id,
+          .causation_id = pending.id,
+          .traceparent = cause.traceparent};
+}
+
 }  // namespace
 
-void Withdrawals::before_compensation(const detail::StepCode& code) {
-  withdraw_pending(code, [this](const contract::Step& finisher) { return finisher.compensated_by == run_.step.name; });
-}
-
-void Withdrawals::after_rival(const detail::StepCode& code, const google::protobuf::Message& outcome) {
-  withdraw_pending(code, [&](const contract::Step& finisher) {
-    return finisher.compensated_by != run_.step.name && ends_wait(run_.part, outcome, finisher);
-  });
-}
-
-void Withdrawals::withdraw_pending(const detail::StepCode& code,
-                                   const std::function<bool(const contract::Step&)>& applies) {
-  if (!code.withdraw) return;
+std::vector<Withdrawals::Awaited> Withdrawals::awaited() const {
+  std::vector<Awaited> all;
   for (const auto* pending : admission_.ruling().to_withdraw)
-    for (const auto& finisher : run_.part.declared().steps) {
-      const bool finishes_it = !finisher.finishes.empty() && finisher.continues.front() == pending->type->name;
-      if (finishes_it && applies(finisher)) withdraw(code, run_.part.step(finisher.name), *pending);
+    for (const auto& finisher : run_.part.declared().steps)
+      if (!finisher.finishes.empty() && finisher.continues.front() == pending->type->name)
+        all.push_back({&finisher, pending});
+  return all;
+}
+
+bool Withdrawals::needs_confirmation() const {
+  return std::ranges::any_of(awaited(), [](const Awaited& one) { return is_irreversible(*one.finisher); });
+}
+
+void Withdrawals::before_compensation(const detail::StepCode& code) {
+  for (const auto& [finisher, pending] : awaited())
+    if (code.withdraw && finisher->compensated_by == run_.step.name)
+      withdraw(code, run_.part.step(finisher->name), *pending);
+}
+
+bool Withdrawals::after_rival(const detail::StepCode& code, const google::protobuf::Message& outcome) {
+  auto ended = awaited();
+  std::erase_if(ended, [&](const Awaited& one) {
+    return !code.withdraw || one.finisher->compensated_by == run_.step.name ||
+           !ends_wait(run_.part, outcome, *one.finisher);
+  });
+  for (const auto& one : ended)
+    if (is_irreversible(*one.finisher) && !confirm(code, one)) return false;
+  for (const auto& one : ended)
+    if (!is_irreversible(*one.finisher)) withdraw(code, run_.part.step(one.finisher->name), *one.pending);
+  return true;
+}
+
+bool Withdrawals::confirm(const detail::StepCode& code, const Awaited& one) {
+  const auto& finisher = run_.part.step(one.finisher->name);
+  const auto event = run_.part.parse(one.pending->type->name, one.pending->payload);
+  if (lacks_reference(finisher, *event)) return false;
+  bool is_confirmed = false;
+  is_running_ = notes_.has_code = true;
+  calls_.withdraw(timer_for(finisher, *one.pending, run_.cause), [&] {
+    try {
+      code.withdraw(finisher.index, *event);
+      is_confirmed = notes_.has_code;
+    } catch (const Error& error) {
+      if (calls_.is_stopped() || notes_.has_database_error || !is_final(&error)) throw;
+      runner_.log(detail::LogLevel::warn,
+                  "the withdrawal of " + one.pending->type->short_name +
+                      " was refused, so the saga waits for its result: " + without_personal(error.what(), *event));
     }
+    return StepCalls::Withdrawn::done;  // nothing is owed either way
+  });
+  is_running_ = false;
+  return is_confirmed;
 }
 
 void Withdrawals::retry(const detail::StepCode& code) {
@@ -64,13 +114,8 @@ void Withdrawals::withdraw(const detail::StepCode& code, const PlannedStep& fini
   const auto event = run_.part.parse(pending.type->name, pending.payload);
   Try current{.pending = pending,
               .event = *event,
-              .timer = {.id = withdrawal_timer_id(pending.id),
-                        .step = withdrawal_of(finisher.declared->finishes),
-                        .key = cause.key,
-                        .saga_id = cause.saga_id,
-                        .causation_id = pending.id,
-                        .traceparent = cause.traceparent},
-              .lacks_reference = !finisher.correlation.empty() && string_field(*event, finisher.correlation).empty(),
+              .timer = timer_for(finisher, pending, cause),
+              .lacks_reference = lacks_reference(finisher, *event),
               .earlier_calls = notes_.begun_calls};
   // The first try runs within another step, which commits even if the try's own changes are undone.
   if (!cause.withdraws) run_.database.begin_tentative();

@@ -6,7 +6,7 @@
 #include "runtime/steps/step_admission.hpp"
 
 /// A step can leave its saga waiting for a result that comes later, such as a payment. This folder finds those waits,
-/// withdraws what a cancelled saga still waits for, and tells a late or second result from a repetition. It runs within
+/// withdraws what a cancelled saga still waits for, and decides what a notice may still do. It runs within
 /// a step, and uses the folders `steps` and `calls`.
 namespace quadrille::runtime {
 
@@ -15,14 +15,17 @@ namespace quadrille::runtime {
 class Withdrawals {
  public:
   /// Everything outlives this object. `runner` writes the step's log.
-  Withdrawals(const StepCalls::Run& run, StepCalls& calls, StepAdmission& admission, const RunNotes& notes,
+  Withdrawals(const StepCalls::Run& run, StepCalls& calls, StepAdmission& admission, RunNotes& notes,
               const detail::Runner& runner)
       : run_(run), calls_(calls), admission_(admission), notes_(notes), runner_(runner) {}
 
   /// A compensation withdraws before its own code runs.
   void before_compensation(const detail::StepCode& code);
-  /// A rival of the waiting step withdraws afterwards, if its outcome ends the wait.
-  void after_rival(const detail::StepCode& code, const google::protobuf::Message& outcome);
+  /// A rival of the waiting step withdraws afterwards, if its outcome ends the wait. False if that outcome must not
+  /// be recorded, because something irreversible is still on its way.
+  [[nodiscard]] bool after_rival(const detail::StepCode& code, const google::protobuf::Message& outcome);
+  /// The run may end a wait for something irreversible, such as a payout.
+  [[nodiscard]] bool needs_confirmation() const;
   /// The run of the timer.
   void retry(const detail::StepCode& code);
 
@@ -39,8 +42,14 @@ class Withdrawals {
     std::size_t earlier_calls = 0;           ///< RunNotes::begun_calls before the try
   };
 
-  /// `applies` is asked for the step that would finish each pending event.
-  void withdraw_pending(const detail::StepCode& code, const std::function<bool(const contract::Step&)>& applies);
+  struct Awaited {
+    const contract::Step* finisher;
+    const history::Fact* pending;
+  };
+  /// The waits that the run may end.
+  [[nodiscard]] std::vector<Awaited> awaited() const;
+  /// True only if the step's function has stopped it. A temporary failure fails the whole run.
+  [[nodiscard]] bool confirm(const detail::StepCode& code, const Awaited& one);
   void withdraw(const detail::StepCode& code, const PlannedStep& finisher, const history::Fact& pending);
   /// Called while the error of the step's function is handled. Throws it again if it fails the whole run.
   [[nodiscard]] StepCalls::Withdrawn after_error(const std::exception& error, Try& current);
@@ -48,7 +57,7 @@ class Withdrawals {
   const StepCalls::Run& run_;
   StepCalls& calls_;
   StepAdmission& admission_;
-  const RunNotes& notes_;
+  RunNotes& notes_;
   const detail::Runner& runner_;
   bool is_running_ = false;
   bool was_undone_ = false;

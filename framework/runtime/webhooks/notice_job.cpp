@@ -3,7 +3,6 @@
 #include "core/key.hpp"
 #include "runtime/engine/pending_retry.hpp"
 #include "runtime/exports/exports.hpp"
-#include "runtime/waits/repeated_notice.hpp"
 #include "runtime/webhooks/notice_order.hpp"
 
 #include <algorithm>
@@ -25,15 +24,6 @@ CommandRequest request_of(const NoticeTry& notice) {
 CommandJob::NoticeRow row_of(const NoticeTry& notice) {
   const auto& message = notice.message;
   return {.id = message.message_id, .is_retried_by_operator = message.stuck && message.attempts == 0};
-}
-
-/// Compares a notice whose step has not run with the recorded success.
-std::string objection_without_run(const NoticeTry& notice, const history::Fact& success) {
-  const auto& part = notice.context.part;
-  const auto& step = *part.step(notice.message.step).declared;
-  if (step.cancels) return {};  // a second cancellation may give another reason
-  const auto command = command_of(notice);
-  return RepeatedNotice(part, step, *command, &success).objection_by_fields();
 }
 
 void store_notice(JobRows& rows, NoticeTry& notice, const WaitingMessage& row) {
@@ -100,12 +90,8 @@ void NoticeTry::refuse(JobRows& rows, const Job& job, const Wait& wait, std::str
   if (is_early && !is_stored) return keep(rows);
   if (is_early && !is_last) return check_again_later(rows);
 
-  // After a success, the step usually runs to compare the notice with it. Where it has not, the fields decide.
-  const bool was_compared = job.cause().earlier_success != nullptr;
-  if (!wait.success.empty() && !was_compared) {
-    objection = objection_without_run(*this, wait.success.back());
-    if (objection.empty()) return end(rows, job, Result::duplicate);
-  }
+  // A second cancellation is a repetition, whatever its reason.
+  if (wait.has_succeeded && context.part.step(message.step).declared->cancels) return end(rows, job, Result::duplicate);
   if (NoticeTerms(message).may_be_dropped) return end(rows, job, Result::dropped);
   if (objection.empty()) objection = "its wait is over";
   // The event that opens the wait wakes an early notice, even one that is parked.
@@ -204,10 +190,10 @@ void NoticeJob::wake_next_in_line(JobRows& rows) const {
 
 void NoticeJob::record_try(JobRows& rows) {
   using enum NoticeTry::Result;
-  if (is_replayed() || repeats_first_notice()) return notice_.end(rows, *this, duplicate);
+  if (is_replayed()) return notice_.end(rows, *this, duplicate);
   if (const auto* failure = result.failure()) return notice_.fail(rows, *this, *failure);
   const auto* decision = result.is_admitted() ? result.decision() : nullptr;
-  if (decision == nullptr) record_refusal(rows.transaction, rows.now);
+  record_refusal(rows.transaction, rows.now);
   if (decision == nullptr || !objection().empty()) return notice_.refuse(rows, *this, wait(), objection());
   if (!decision->events.empty()) return notice_.end(rows, *this, handled);
   const auto& step = *notice_.context.part.step(step_name()).declared;

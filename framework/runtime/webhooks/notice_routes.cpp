@@ -1,5 +1,6 @@
 #include "runtime/webhooks/notice_routes.hpp"
 
+#include "contract/identity.hpp"
 #include "contract/key_field.hpp"
 #include "core/key.hpp"
 #include "core/strict_json.hpp"
@@ -83,6 +84,11 @@ void check_notice_routes(const Part& part, const Edge& edge) {
             "name a step whose command is " + std::string(route.command->GetTypeName()));
     require(options.verify != nullptr,
             "set `verify` to a check of the signature, such as those in quadrille/signature.hpp");
+    const bool has_reader = std::ranges::count(part.participant().quadrille_readers, step.name) > 0;
+    require(!step.may_have_reader() || !step.finishes.empty() || has_reader || !options.when.empty(),
+            "say which webhooks end the wait of " + step.name + ". For a payment, add Meaning " +
+                contract::reader_function(step) + "(const " + std::string(route.command->GetDescriptor()->name()) +
+                "&, Reader&) override. For a wait without money, select them with .when = {{\"type\", \"approved\"}}");
     require(options.keep.count() > 0 && options.keep <= std::chrono::days(365),
             "set `keep` to between 1 s and 365 days");
     require(!options.id.empty(),

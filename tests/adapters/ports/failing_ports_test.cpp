@@ -156,6 +156,9 @@ struct Garage : hire::steps::Garage {
     if (id.starts_with("later") || id.starts_with("early") || id.starts_with("unpaid")) return pending;
     return quadrille::from<hire::Charged, "transfer">(pending);
   }
+  Meaning read_charge(const hire::Notice& notice, Reader& reader) override {
+    return reader.succeeded(notice.charge_id());
+  }
   FinishChargeResult finish_charge(const hire::Notice& notice, Step& step) override {
     book("finish", step);
     return quadrille::from<hire::Charged, "account">(notice);

@@ -36,7 +36,7 @@ TEST(ManualExamples, SurviveEveryFault) {
       [](Choreography& system) {
         system.add<booking::Hall>().add<booking::Checkout>().resource("hall", "seats", 5);
         system.when(message<booking::RequestBooking>("booking_id: '1' seats: 2"));
-        system.when(message<booking::ConfirmPayment>("booking_id: '1'"));
+        system.when(message<booking::ConfirmPayment>("booking_id: '1' status: 'paid'"));
       },
       [](Choreography& system) {
         system.add<cart::Carts>().add<cart::Stock>().resource("stock", "pen", 2).resource("stock", "ink", 1);
@@ -84,7 +84,7 @@ TEST(ManualExamples, BookingIsPaidOrExpires) {
   const auto paid = cinema.when(message<RequestBooking>("booking_id: '1' seats: 2"));
   const auto unpaid = cinema.when(message<RequestBooking>("booking_id: '2' seats: 3"));
   cinema.expect_state(cinema.when(message<RequestBooking>("booking_id: '3' seats: 1")), SagaState::cancelled);
-  cinema.when(message<ConfirmPayment>("booking_id: '1' receipt: 'r1'"));
+  cinema.when(message<ConfirmPayment>("booking_id: '1' receipt: 'r1' status: 'paid'"));
   cinema.advance(31min);
   cinema.expect_state(paid, SagaState::completed);
   cinema.expect_state(unpaid, SagaState::cancelled);

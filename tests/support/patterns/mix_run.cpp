@@ -225,8 +225,8 @@ class MixTrial {
       });
   }
 
-  /// As the guides say, the operator refunds a parked payment at the provider, and discards its notice. Only a deposit,
-  /// an inquiry that is no read, and a payment whose only answer was lost may need that. Any other notice stays, and
+  /// As the guides say, the operator refunds a parked payment at the provider, and discards its notice. Only a deposit
+  /// and a payment whose only answer was lost may need that. Any other notice stays, and
   /// the audit reports it.
   void resolve_parked_notices() {
     for (const auto& actor : world_.actors()) {
@@ -238,10 +238,6 @@ class MixTrial {
         const auto& key = parked.stream.key;
         if (parked.step == "Confirm") {
           evidence_.parked_deposits.emplace(key, text_in(*notice, "receipt"));
-        } else if (text_in(*notice, "status").empty() && mix_.status_source(key) == RandomMix::StatusSource::call) {
-          const bool is_known = evidence_.count("Charged", key) + evidence_.count("ChargedLate", key) > 0;
-          if (auto& payment = bank_.payments.at(key); payment.status == "succeeded" && !is_known)
-            payment.refunded_at = now();
         } else if (parked.waits_for != WaitsFor::saga || mix_.station_of(key).keys != Station::Keys::at_most_once) {
           continue;
         }

@@ -44,10 +44,10 @@ class BankClient {
     else
       client_.post(step, {"/{}/{}", verb, path});
   }
-  std::string read_status(Step& step, const std::string& path) const {
+  std::string read_status(Reader& reader, const std::string& path) const {
     if (uses_sdk_)
-      return status_in(step.read("bank", "inquire " + path, [&] { return body_of(send("", "inquire", path)); }));
-    return client_.post(step, {"/{}/{}", "inquire", path}, {}, {.only_reads = true}).text("status");
+      return status_in(reader.read("bank", "inquire " + path, [&] { return body_of(send("", "inquire", path)); }));
+    return client_.inquire(reader, {"/{}/{}", "inquire", path}).text("status");
   }
 
  private:
@@ -117,6 +117,10 @@ class MixSteps final : public detail::StepsBase {
     const auto& rpc = *service_.FindMethodByName(step.rpc);
     detail::TableRow row{{factory_.GetPrototype(rpc.output_type())}};
     if (step.kind == v1::COMPENSATION) row.entry.left_empty = {station_.is_shared ? "group" : "id"};
+    if (step.may_have_reader())
+      row.read = [](Participant& self, const pb::Message& notice, Reader& reader) {
+        return static_cast<MixSteps&>(self).read(notice, reader);
+      };
     if (step.passes_on) {
       row.entry.reason = reasons_.emplace_back(contract::step_option(rpc).reason());
       return row;
@@ -163,10 +167,8 @@ class MixSteps final : public detail::StepsBase {
     if (body.sql == Body::Sql::insert) step.query("INSERT INTO marks VALUES ($1)", mark);
     if (body.sql == Body::Sql::unique_insert) step.query("INSERT INTO marks VALUES ($1, true)", mark);
     if (body.sql == Body::Sql::function) step.query<std::optional<std::string>>("SELECT add_mark($1)", mark);
-    // The manual says that a repeated failure is parked if PostgreSQL rejects its INSERT ... RETURNING.
-    const bool is_unique = !mark.starts_with("decline");
     if (body.sql == Body::Sql::returning &&
-        step.query<std::string>("INSERT INTO marks VALUES ($1, $2) RETURNING mark", mark, is_unique).empty())
+        step.query<std::string>("INSERT INTO marks VALUES ($1, true) RETURNING mark", mark).empty())
       throw std::logic_error("an INSERT has returned no row");
   }
   /// Runs the function's body. Its first call has the function's name, and the result is the status of a charge.
@@ -199,16 +201,17 @@ class MixSteps final : public detail::StepsBase {
     return result("Charge", status.empty() || status == "succeeded" ? book(path, step) : decline(path, step), path,
                   reference);
   }
+  Meaning read(const pb::Message& notice, Reader& reader) const {
+    const auto path = text_in(notice, "reference");
+    if (path.empty()) return reader.succeeded(text_in(notice, "receipt"));  // a deposit
+    auto status = text_in(notice, "status");
+    if (status.empty()) status = bank_.read_status(reader, path);
+    if (status == "pending") return reader.still_open();
+    return status == "succeeded" ? reader.succeeded(path) : reader.failed(path);
+  }
   Outcome finish_charge(const pb::Message& notice, Step& step) const {
     const auto path = text_in(notice, "reference");
-    auto status = text_in(notice, "status");
-    if (status.empty())
-      status = mix_.status_source(path) == RandomMix::StatusSource::read ? bank_.read_status(step, path)
-                                                                         : bank_.status_after(step, "inquire", path);
-    if (status != "pending")
-      return result("FinishCharge", status == "succeeded" ? book(path, step) : decline(path, step), path, path);
-    static_cast<void>(step.already_recorded());
-    return blank("FinishCharge");
+    return result("FinishCharge", step.meaning().has_succeeded() ? book(path, step) : decline(path, step), path, path);
   }
   /// Returns the name of the event, as decline() does.
   std::string book(const std::string& path, Step& step) const {

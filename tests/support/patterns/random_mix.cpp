@@ -165,7 +165,8 @@ class MixWriter {
     if (station_.waits) {
       event("Pending#", reference);
       message("Notice#", "string reference = 1 [(quadrille.v1.field).key = true]; string status = 2;");
-      option += " or_waits { event: 'Pending#' until: 'Notice#' }";
+      option += std::string(" or_waits { event: 'Pending#' until: 'Notice#' ") +
+                (station_.is_pivot ? "late_success: UNDONE }" : "}");
     }
     step("Charge#", trigger, "Charged#", option);
     if (station_.has_timer)
@@ -184,7 +185,7 @@ class MixWriter {
   void gate() {
     const std::string is_public = "option (quadrille.v1.event).audience = PUBLIC; ";
     for (const auto* name : {"Opened", "Waived"}) message(name, is_public + "string id = 1;");
-    message("Confirmed", is_public + "string id = 1; string receipt = 3;");
+    message("Confirmed", is_public + "string id = 1; string receipt = 3 [(quadrille.v1.field).payment = true];");
     message("Deposit", "string id = 1; string receipt = 3;");
     step("Open", "Started", "Opened", "kind: QUERY passes_on: true");
     rpc("Confirm", "Deposit", "Confirmed",
@@ -312,7 +313,7 @@ bool RandomMix::limits_wait(const Station& station) const {
 
 RandomMix::StatusSource RandomMix::status_source(const std::string& path) const {
   if (!has_second_tries || station_of(path).keys != Station::Keys::kept) return StatusSource::notice;
-  return static_cast<StatusSource>(draw("status " + path, 3));
+  return draw("status " + path, 3) == 0 ? StatusSource::notice : StatusSource::read;
 }
 
 std::string RandomMix::outline() const {

@@ -58,8 +58,8 @@ struct RandomMix {
   [[nodiscard]] Station station_at(const std::string& participant) const;
   /// Whether a wait of the station ends without its notice.
   [[nodiscard]] bool limits_wait(const Station& station) const;
-  /// Where `finish_charge` gets the status of a pending payment.
-  enum class StatusSource : std::uint8_t { notice, read, call };
+  /// Where the reader gets the status of a pending payment.
+  enum class StatusSource : std::uint8_t { notice, read };
   [[nodiscard]] StatusSource status_source(const std::string& path) const;
   [[nodiscard]] std::string outline() const;
   [[nodiscard]] std::string contract() const;

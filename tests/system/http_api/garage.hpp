@@ -30,19 +30,24 @@ struct Garage : steps::Garage {
     if (booked.id().starts_with("now")) return paid(from<Charged, "transfer">(pending), step);
     return pending;
   }
+  Meaning read_charge(const Notice& notice, Reader& reader) override {
+    const auto status = notice.status().empty() ? inquire(reader) : notice.status();
+    if (status == "processing") return reader.still_open();
+    if (status == "returned") return reader.needs_operator("the money has come back");
+    return status == "failed" ? reader.failed(notice.transfer()) : reader.succeeded(notice.transfer());
+  }
   FinishChargeResult finish_charge(const Notice& notice, Step& step, const State& state) override {
-    if (notice.status() == "processing") return step.already_recorded();
     step.keep_changes();
-    if (notice.status() == "failed") on_failure(step);
-    if (notice.status() == "failed") return step.refuse<Declined>("the payment failed", state.last<Pending>());
+    const bool has_failed = !step.meaning().has_succeeded() && notice.transfer() != "disputed";
+    if (has_failed) on_failure(step);
+    if (has_failed) return step.refuse<Declined>("the payment failed", notice);
     if (notice.status() == "authorized")
       step.call("capture", [&](const std::string&) { ++captures; }, {.keeps_keys = std::chrono::hours(6)});
     if (notice.status() == "unreadable" || rejects_notices) throw std::runtime_error("not now");
     step.query("UPDATE orders SET cents = cents + 1 WHERE id = 1");
     step.give("takings", 1);
     if (step.key() == "last" && !step.take("cars", 1)) return step.refuse<Declined>("no car is left");
-    // After an immediate success, the state lacks that event too. The usual notice must pass all the same.
-    if (state.has<Declined>() && !state.has<Pending>()) return paid(from<Charged, "account">(notice), step);
+    if (!state.has<Pending>()) return paid(from<Charged, "account">(notice), step);
     return paid(from<Charged>(state.last<Pending>(), notice), step);
   }
   void withdraw_charge(const Pending& pending, Step& step) override {
@@ -66,6 +71,7 @@ struct Garage : steps::Garage {
 
   std::function<Charged(Charged, Step&)> paid = [](Charged charged, Step&) { return charged; };
   std::function<void(Step&)> on_failure = [](Step&) {};
+  std::function<std::string(Reader&)> inquire;  ///< for a notice without a status
   std::function<void(Step&)> withdraw;
   std::atomic<bool> loses_charges = false;
   std::atomic<bool> rejects_notices = false;

@@ -9,7 +9,7 @@ TEST_F(LaterResults, OrdinaryNoticesParkNothingAndChangeNothingTwice) {
   notify("now-early", "paid");
   book("now-early", "Handed");
   book("now", "Handed");
-  notify("now", "paid", "t1");
+  notify("now", "paid");
   book("declined", "Dropped");
   notify("declined", "failed");
   book("later");
@@ -31,15 +31,22 @@ TEST_F(LaterResults, NoticeThatContradictsASuccessIsParked) {
   }
   book("now", "Handed");
   notify("twice", "paid", "t2");
-  for (const auto* id : {"returned", "now"}) notify(id, "failed");
-  notify("minor", "failed", "", "/minor");
+  notify("returned", "failed", "t1");
+  notify("now", "failed");
+  notify("minor", "failed", "t1", "/minor");
   notify("captured", "authorized", "t1");
+  notify("captured", "returned", "t1");
+  book("open");
+  notify("open", "failed", "disputed");
+
   const auto reasons = parked();
-  const std::string untaken = ": no step takes this notice, because it brings ";
-  EXPECT_THAT(reasons, HasSubstr("ch_twice" + untaken + "Charged with other values than the recorded Charged"));
-  EXPECT_THAT(reasons, HasSubstr("ch_returned" + untaken + "Declined after Charged"));
-  EXPECT_THAT(reasons, HasSubstr("ch_now" + untaken + "Declined after Charged"));
-  EXPECT_THAT(reasons, HasSubstr("ch_captured: step FinishCharge would make a call"));
+  const std::string untaken = ": no step takes this notice, because it reports ";
+  EXPECT_THAT(reasons, HasSubstr("ch_twice" + untaken + "a payment that the recorded success does not name"));
+  EXPECT_THAT(reasons, HasSubstr("ch_returned" + untaken + "the failure of a payment that has succeeded"));
+  EXPECT_THAT(reasons, HasSubstr("ch_now" + untaken + "the failure of a payment that has succeeded"));
+  EXPECT_THAT(reasons, HasSubstr("ch_captured: the money has come back"));
+  EXPECT_THAT(reasons,
+              HasSubstr("ch_open: step FinishCharge succeeds for a notice that read_charge has read as failed"));
   EXPECT_THAT(reasons, ::testing::Not(HasSubstr("ch_minor")));
   EXPECT_EQ(garage_.captures, 0);
 }
@@ -61,8 +68,8 @@ TEST_F(LaterResults, SuccessAfterAnImmediateDeclineIsRefundedOnce) {
   EXPECT_EQ(parked(), "");
   EXPECT_TRUE(records("declined", "LateChargeUndone"));
   notify("declined", "paid", "t2");
-  EXPECT_THAT(parked(), HasSubstr("with other values than the recorded ChargedLate"));
-  EXPECT_EQ(garage_.refunds, 1);
+  EXPECT_TRUE(reads("SELECT count(*) FROM quadrille.events WHERE type = 'hire.LateChargeUndone'", "2"));
+  EXPECT_EQ(garage_.refunds, 2) << "one for each payment";
 }
 
 TEST_F(LaterResults, FailedWithdrawalHoldsUpNeitherTheEndNorTheRefund) {
@@ -147,7 +154,7 @@ TEST_F(LaterResults, NoticesOfOneKeyRunInTheOrderOfTheirArrival) {
   EXPECT_EQ(post("/bank", {{"type", "batch"}, {"data", data}}).status, 200);
   for (const auto& id : ids)
     if (id >= "e") book(id);
-  EXPECT_THAT(parked(), HasSubstr("it brings Declined after Charged"));
+  EXPECT_THAT(parked(), HasSubstr("the failure of a payment that has succeeded"));
   EXPECT_EQ(as_owner("SELECT count(*) FROM quadrille.events WHERE type = 'hire.Charged'"), "8");
 }
 

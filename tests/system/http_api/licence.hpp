@@ -15,6 +15,8 @@ struct Sales : steps::Sales {
     requested.set_payment("pay_" + bought.sale_id());
     return requested;
   }
+  Meaning read_confirm(const PaymentNotice&, Reader& reader) override { return reader.succeeded(""); }
+  Meaning read_book(const TransferNotice&, Reader& reader) override { return reader.succeeded(""); }
   Paid confirm(const PaymentNotice& notice, Step&) override {
     if (is_broken) throw std::runtime_error("no account of " + notice.payer());
     return {};

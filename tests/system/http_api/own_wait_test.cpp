@@ -13,7 +13,11 @@ using quadrille::Step;
 using ::testing::HasSubstr;
 
 struct Box : steps::Box {
+  Meaning read_confirm(const Payment& payment, Reader& reader) override {
+    return payment.receipt() == "declined" ? reader.failed("") : reader.succeeded(payment.receipt());
+  }
   Paid confirm(const Payment& payment, Step& step) override { return on_payment(payment, step); }
+  Meaning read_drop(const DropSeat&, Reader& reader) override { return reader.succeeded(""); }
   Dropped drop(const DropSeat&, Step&) override { return {}; }
   void note(const SeatNote&, Step& step) override { on_note(step); }
   void remind(const quadrille::v1::Timer&, Step& step) override {
@@ -234,8 +238,7 @@ TEST_F(OwnWaits, NoticeThatAStepWithACallAwaitsPassesTheNoticesThatWaitForThatCa
 TEST_F(OwnWaits, NoticeWithoutAnIdIsStoredBeforeItsStepRuns) {
   box_.on_payment = [this](const Payment&, Step&) {
     Paid paid;
-    paid.set_receipt(as_owner("SELECT count(*) FROM quadrille.waiting WHERE kind = 'notice'"));
-    calls_ = std::stoi(paid.receipt());
+    calls_ = std::stoi(as_owner("SELECT count(*) FROM quadrille.waiting WHERE kind = 'notice'"));
     return paid;
   };
   start(box_);
@@ -259,81 +262,36 @@ TEST_F(OwnWaits, SecondPaymentIsParkedAndARepetitionLeavesNothingBehind) {
   for (int copy = 0; copy < 3; ++copy) notify("/paid", "1", "first");
   EXPECT_EQ(parked(), "");
   notify("/paid", "1", "second");
-  EXPECT_THAT(parked(), HasSubstr("it brings Paid with other values than the recorded Paid"));
+  EXPECT_THAT(parked(), HasSubstr("may have paid twice"));
   EXPECT_EQ(calls_, 1);
   EXPECT_EQ(as_owner("SELECT cents FROM orders WHERE id = 1"), "11");
-  EXPECT_EQ(as_owner("SELECT count(*) FROM quadrille.step_records WHERE position('Confirm' IN record) > 0"), "1")
-      << "a comparison is no part of the saga";
 }
 
-TEST_F(OwnWaits, EqualNoticeDoesNotRunAStepAgain) {
-  box_.on_payment = [this](const Payment& payment, Step& step) {
-    calls_ += step.read("verify", [] { return 1; });
-    step.call("mail " + quadrille::new_uuid(), [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
-    return from<Paid, "voucher", "ticket">(payment);
-  };
+TEST_F(OwnWaits, AFailedPaymentDoesNotRunAStepThatCanOnlySucceed) {
   start(box_);
   book("1");
-  notify("/paid", "1", "first");
-  ASSERT_EQ(end_of("1"), "seat.Paid");
-  const int runs = calls_;
-  notify("/paid", "1", "first");
+  notify("/paid", "1", "declined");
+  make_due("Expire", "1");
+  EXPECT_EQ(end_of("1"), "seat.Expired");
+  notify("/paid", "1", "declined");
   EXPECT_EQ(parked(), "");
-  EXPECT_EQ(calls_, runs);
+  notify("/paid", "1", "late");
+  EXPECT_THAT(parked(), HasSubstr("its wait is over"));
 }
 
-TEST_F(OwnWaits, SecondPaymentIsParkedHoweverItsStepMeetsIt) {
-  settings_.max_attempts = 2;
-  box_.on_payment = [this](const Payment& payment, Step& step) {
-    if (step.key() == "throws" && step.query<int>("DELETE FROM orders WHERE id = 1 RETURNING id").empty())
-      throw std::runtime_error("no cart");
-    if (step.key() == "calls")
-      step.call("capture " + payment.receipt(), [this](const std::string&) { ++calls_; },
-                {.keeps_keys = std::chrono::hours(6)});
-    Paid paid;
-    if (step.key() == "converts") step.query<int>("SELECT cents FROM orders WHERE id = 2");
-    if (step.key() == "converts") paid.set_voucher("bank:" + payment.receipt());
-    return paid;
-  };
-  start(box_);
-  const std::vector<std::string> seats{"throws", "calls", "converts"};
-  for (const auto& seat : seats) {
-    book(seat);
-    for (int copy = 0; copy < 2; ++copy) notify("/paid", seat, "first");
-  }
-  EXPECT_EQ(parked(), "");
-  for (const auto& seat : seats) {
-    notify("/paid", seat, "second");
-    EXPECT_THAT(parked(), HasSubstr(seat + ": "));
-  }
-  EXPECT_EQ(calls_, 1);
+TEST_F(OwnWaits, ARouteThatEndsAWaitNeedsAReaderOrASelection) {
+  struct Unread : steps::Box {
+    Paid confirm(const Payment&, Step&) override { return {}; }
+    Dropped drop(const DropSeat&, Step&) override { return {}; }
+    void note(const SeatNote&, Step&) override {}
+    void remind(const quadrille::v1::Timer&, Step&) override {}
+  } unread;
+  EXPECT_THAT([&] { start(unread); },
+              ::testing::ThrowsMessage<quadrille::Error>(HasSubstr("add Meaning read_confirm")));
+  stop();
 }
 
-TEST_F(OwnWaits, SecondPaymentThatOnlyAnInquiryShowsIsParked) {
-  box_.on_payment = [this](const Payment&, Step& step) {
-    const auto receipt = [this] { return 4711 + calls_; };
-    const auto ask = [&](const std::string&) { return receipt(); };
-    Paid paid;
-    paid.set_voucher(std::to_string(step.key() == "reads"
-                                        ? step.read("receipt", receipt)
-                                        : step.call("receipt", ask, {.keeps_keys = std::chrono::hours(6)})));
-    paid.set_ticket(std::to_string(step.now().time_since_epoch().count()));
-    return paid;
-  };
-  start(box_);
-  book("reads");
-  book("calls");
-  for (const auto* seat : {"reads", "reads", "calls"}) {
-    notify("/paid", seat);
-    EXPECT_EQ(parked(), "");
-  }
-  ++calls_;
-  for (const auto* seat : {"reads", "calls"}) notify("/paid", seat);
-  EXPECT_THAT(parked(), HasSubstr("reads: no step takes this notice, because it brings Paid with other values"));
-  EXPECT_THAT(parked(), HasSubstr("calls: no step takes this notice, because its result would rest on"));
-}
-
-TEST_F(OwnWaits, NoticeAfterASuccessThatNoNoticeHasBroughtIsComparedByItsFields) {
+TEST_F(OwnWaits, ASuccessThatNoNoticeHasBroughtNamesItsPaymentToo) {
   edge_.command<Payment>("/at-the-counter", "Confirm");
   start(box_);
   book("1");
@@ -341,7 +299,7 @@ TEST_F(OwnWaits, NoticeAfterASuccessThatNoNoticeHasBroughtIsComparedByItsFields)
   notify("/paid", "1", "first");
   EXPECT_EQ(parked(), "");
   notify("/paid", "1", "second");
-  EXPECT_THAT(parked(), HasSubstr("its field receipt differs from the recorded Paid"));
+  EXPECT_THAT(parked(), HasSubstr("may have paid twice"));
 }
 
 }  // namespace

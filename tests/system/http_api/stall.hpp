@@ -51,8 +51,9 @@ class Stall : public ::testing::Test, public quadrille::runtime::Stopper {
   void stop_because(const std::string& reason) override { FAIL() << reason; }
 
   void start() { start(counter_); }
-  void start(quadrille::Participant& participant) {
-    part_.emplace(participant);
+  template <class Service>
+  void start(Service& participant) {
+    part_.emplace(quadrille::detail::inspected(participant));
     store_ = quadrille::postgres::connect(postgres_);
     source_.emplace(*store_);
     service_.emplace(*part_, edge_, *store_, *source_, broker_, clock_, log_, instruments_, *this, settings_);

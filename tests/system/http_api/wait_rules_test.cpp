@@ -30,7 +30,8 @@ TEST_F(LaterResults, RepeatedNoticeLeavesNothingBehindWhateverItsStatements) {
   for (const auto& [name, statement] : statements) {
     book("now-" + name, "Charged");
     book("due-" + name);
-    for (const auto* when : {"now-", "due-", "due-"}) notify(when + name, "paid", "t1");
+    notify("now-" + name, "paid");
+    for (int delivery = 0; delivery < 2; ++delivery) notify("due-" + name, "paid", "t1");
   }
   EXPECT_EQ(parked(), "");
   for (const auto& [name, statement] : statements) {
@@ -221,7 +222,7 @@ TEST_F(LaterResults, FailureAfterASuccessIsParkedAlsoIfItsChangesFindNothing) {
   start(garage_);
   book("now", "Handed");
   notify("now", "failed");
-  EXPECT_THAT(parked(), HasSubstr("it brings Declined after Charged"));
+  EXPECT_THAT(parked(), HasSubstr("it reports the failure of a payment that has succeeded"));
 }
 
 TEST_F(LaterResults, ChangesOfAWithdrawalPrecedeTheLateSuccessThatOvertakesIt) {

@@ -126,7 +126,9 @@ class RealStage final : public Stage {
       if (step.start != contract::Start::command) continue;
       edge.command<v1::Nothing>("/" + step.name, step.name);
       edge.notice<v1::Nothing>("/hook/" + step.name, step.name,
-                               {.id = "header:Idempotency-Key", .verify = [](const auto&) { return true; }});
+                               {.id = "header:Idempotency-Key",
+                                .verify = [](const auto&) { return true; },
+                                .when = {{"header:Content-Type", "application/json"}}});
     }
     // Edge takes only generated message types.
     for (const auto& route : edge.commands()) {

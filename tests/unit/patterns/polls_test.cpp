@@ -353,7 +353,7 @@ TEST_F(WrittenSaga, ThePendingEventArmsTheLimitOfAWaitAsItsStepDoes) {
     service Till {
       rpc Place(Start) returns (Placed);
       rpc Charge(Placed) returns (Paid) {
-        option (quadrille.v1.step) = { kind: PIVOT or_fails: 'Declined' or_waits { event: 'Pending' until: 'Notice' } };
+        option (quadrille.v1.step) = { kind: PIVOT or_fails: 'Declined' or_waits { late_success: PARKED event: 'Pending' until: 'Notice' } };
       }
       rpc Lapse(quadrille.v1.Timer) returns (Declined) {
         option (quadrille.v1.step) = { timeout { armed_by: 'Pending' after { seconds: 60 } } settles: 'Charge' };

@@ -46,6 +46,12 @@ struct Stripe : steps::Payment {
     if (payment.text("status") != "succeeded") return pending;
     return from<PaymentCharged>(pending);
   }
+  Meaning read_charge(const PaymentNotice& notice, Reader& reader) override {
+    if (notice.status() == "succeeded") return reader.succeeded(notice.charge_id());
+    if (notice.status() == "requires_payment_method" || notice.status() == "canceled")
+      return reader.failed(notice.charge_id());
+    return reader.still_open();
+  }
   FinishChargeResult finish_charge(const PaymentNotice& notice, Step& step, const State& state) override {
     if (notice.status() == "succeeded") return from<PaymentCharged>(state.last<PaymentPending>(), notice);
     if (notice.status() == "requires_payment_method" || notice.status() == "canceled")
@@ -86,6 +92,11 @@ struct Adyen : steps::Payment {
     return from<PaymentCharged>(pending);
   }
   /// The status is the member `success` of an AUTHORISATION webhook.
+  Meaning read_charge(const PaymentNotice& notice, Reader& reader) override {
+    if (notice.status() == "true") return reader.succeeded(notice.charge_id());
+    if (notice.status() == "false") return reader.failed(notice.charge_id());
+    return reader.still_open();
+  }
   FinishChargeResult finish_charge(const PaymentNotice& notice, Step& step, const State& state) override {
     if (notice.status() == "true") return from<PaymentCharged>(state.last<PaymentPending>(), notice);
     if (notice.status() == "false") return step.refuse<PaymentDeclined>("the payment failed");
@@ -127,6 +138,11 @@ struct PayPal : steps::Payment {
     if (payment.text("purchase_units.0.payments.captures.0.status") != "COMPLETED") return pending;
     return from<PaymentCharged>(pending);
   }
+  Meaning read_charge(const PaymentNotice& notice, Reader& reader) override {
+    if (notice.status() == "COMPLETED") return reader.succeeded(notice.charge_id());
+    if (notice.status() == "DECLINED" || notice.status() == "FAILED") return reader.failed(notice.charge_id());
+    return reader.still_open();
+  }
   FinishChargeResult finish_charge(const PaymentNotice& notice, Step& step, const State& state) override {
     if (notice.status() == "COMPLETED") return from<PaymentCharged>(state.last<PaymentPending>(), notice);
     if (notice.status() == "DECLINED" || notice.status() == "FAILED")
@@ -162,6 +178,11 @@ struct Square : steps::Payment {
     if (payment.text("payment.status") != "COMPLETED") return pending;
     return from<PaymentCharged>(pending);
   }
+  Meaning read_charge(const PaymentNotice& notice, Reader& reader) override {
+    if (notice.status() == "COMPLETED") return reader.succeeded(notice.charge_id());
+    if (notice.status() == "FAILED" || notice.status() == "CANCELED") return reader.failed(notice.charge_id());
+    return reader.still_open();
+  }
   FinishChargeResult finish_charge(const PaymentNotice& notice, Step& step, const State& state) override {
     if (notice.status() == "COMPLETED") return from<PaymentCharged>(state.last<PaymentPending>(), notice);
     if (notice.status() == "FAILED" || notice.status() == "CANCELED")
@@ -188,6 +209,7 @@ struct Mailgun : steps::Payment {
                     {"subject", order.order_id()}});
     return from<PaymentCharged, "charge_id">(order);
   }
+  Meaning read_charge(const PaymentNotice&, Reader& reader) override { return reader.still_open(); }
   FinishChargeResult finish_charge(const PaymentNotice&, Step& step) override { return step.already_recorded(); }
   PaymentRefunded refund(const PaymentCharged& charged, Step&) override { return from<PaymentRefunded>(charged); }
 };

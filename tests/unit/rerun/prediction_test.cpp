@@ -55,6 +55,10 @@ struct TabledPayment : steps::Payment {
     if (decision == Decision::waits) return quadrille::from<Pending>(order);
     return quadrille::from<Charged>(order);
   }
+  Meaning read_charge(const Notice& notice, Reader& reader) override {
+    const auto decision = decisions->finish.at(notice.status());
+    return decision == Decision::refuses ? reader.failed("") : reader.succeeded("");
+  }
   FinishChargeResult finish_charge(const Notice& notice, Step& step, const State&) override {
     const auto decision = decisions->finish.at(notice.status());
     throw_if_decided(decision);

@@ -60,6 +60,9 @@ struct ScriptedPayment : steps::Payment {
     if (waits) return quadrille::from<Pending>(order);
     return quadrille::from<Charged>(order);
   }
+  Meaning read_charge(const Notice& notice, Reader& reader) override {
+    return notice.status() == 0 ? reader.succeeded("") : reader.still_open();
+  }
   FinishChargeResult finish_charge(const Notice& notice, Step& step, const State&) override {
     if (notice.status() != 0) return step.already_recorded();
     return quadrille::from<Charged>(notice);

@@ -13,15 +13,13 @@
 #include "runtime/steps/retry_policy.hpp"
 #include "runtime/steps/supervision.hpp"
 #include "runtime/steps/timer_plan.hpp"
+#include "runtime/waits/notice_verdict.hpp"
 #include "runtime/waits/notice_waits.hpp"
-#include "runtime/waits/old_answers.hpp"
 #include "runtime/webhooks/notice_order.hpp"
 #include "stall.pb.h"
 #include "support/scripted_job.hpp"
 
 #include <gtest/gtest.h>
-
-#include <bit>
 
 namespace quadrille::runtime {
 namespace {
@@ -128,34 +126,38 @@ TEST(RuleTables, ACallIsRefusedOnlyIfNothingOfItRemainsOrDependsOnIt) {
                   step != "Pay" || position == 2 || state == voided);
 }
 
-TEST(RuleTables, AnOldAnswerIsGivenOnceAndOnlyIfItIsKnown) {
-  using enum CallStatus::State;
-  const CallRecord known{.request = "mail 1 {a}", .answer = "sent", .status = {answered, CallStatus::Source::function}};
-  const auto answer = [](const CallRecord& made, std::string_view request, bool is_once = false,
-                         bool is_similar = false) {
-    OldAnswers old({made});
-    detail::OutsideCall call{.request = request};
-    if (is_once) call.terms.answer_if_lost = "lost";
-    if (!(is_similar ? old.answer_similar(call) : old.answer(call))) return std::string("none");
-    EXPECT_FALSE(old.answer_similar(call));
-    return call.answer.value_or("") + (old.used().empty() ? "" : " used");
+TEST(RuleTables, ANoticeIsJudgedByItsMeaningAndItsWait) {
+  using enum NoticeVerdict;
+  using enum history::WaitState;
+  struct Row {
+    NoticeFacts facts;
+    NoticeVerdict if_succeeded;
+    NoticeVerdict if_failed;
   };
-  EXPECT_EQ(answer(known, "mail 1 {a}"), "sent used");
-  EXPECT_EQ(answer(known, "mail 1 {a}", true), "sent");
-  EXPECT_EQ(answer(known, "mail 2 {a}"), "none");
-  EXPECT_EQ(answer(known, "mail 90 =b", false, true), "sent used");
-  EXPECT_EQ(answer(known, "post 1 {a}", false, true), "none");
-  for (const auto& [status, result] :
-       std::vector<std::pair<CallStatus, std::string>>{{{unknown}, "lost"},
-                                                       {{voided, CallStatus::Source::operator_}, "lost"},
-                                                       {{voided}, "none"},
-                                                       {{answered}, "none"}}) {
-    EXPECT_EQ(answer({.request = "mail", .status = status}, "mail", true), result);
-    EXPECT_EQ(answer({.request = "mail", .status = status}, "mail"), "none");
+  const std::vector<Row> rows{
+      {{.wait = open, .can_fail = true}, run, run},
+      {{.wait = open}, run, nothing},
+      {{.wait = open_after_failure, .has_failed = true, .has_result = true, .can_fail = true}, run, nothing},
+      {{.wait = succeeded, .is_known_success = true}, nothing, park_failure_after_success},
+      {{.wait = succeeded, .can_fail = true, .can_be_late = true}, park_second_payment, nothing},
+      {{.wait = ended, .can_fail = true, .can_be_late = true}, run_late, run_late},
+      {{.wait = ended, .has_result = true, .can_fail = true, .can_be_late = true}, run_late, nothing},
+      {{.wait = ended, .is_known_success = true, .has_failed = true, .can_be_late = true}, nothing, nothing},
+      {{.wait = ended, .can_fail = true}, park_late_success, nothing}};
+  for (const auto& row : rows) {
+    SCOPED_TRACE(&row - rows.data());
+    const auto verdict = [&](Meaning::Kind meaning) {
+      auto facts = row.facts;
+      facts.meaning = meaning;
+      return judge_notice(facts);
+    };
+    EXPECT_EQ(verdict(Meaning::Kind::succeeded), row.if_succeeded);
+    EXPECT_EQ(verdict(Meaning::Kind::failed), row.if_failed);
+    EXPECT_EQ(verdict(Meaning::Kind::still_open), nothing);
+    EXPECT_EQ(verdict(Meaning::Kind::needs_operator), park_for_operator);
   }
-  // It takes two of the three.
-  for (unsigned bits = 0; bits < 8; ++bits)
-    EXPECT_EQ(counts_as_repetition({(bits & 1U) != 0, (bits & 2U) != 0, (bits & 4U) != 0}), std::popcount(bits) >= 2);
+  EXPECT_EQ(judge_notice({.wait = open, .has_made_call = true}), run);
+  EXPECT_EQ(judge_notice({.wait = ended, .can_be_late = true, .has_made_call = true}), run_late);
 }
 
 TEST(RuleTables, ANoticeFollowsTheEarlierOnesOfItsAggregateAndSaga) {

@@ -51,6 +51,13 @@ struct Script {
       }
     }
   }
+  /// A reader's run is `failed`, `open`, or empty for a success.
+  Meaning read(const std::string& function, const std::string& payment) {
+    auto& rest = runs[function];
+    const auto run = rest.find(" | ") == std::string::npos ? rest : take_word(rest, " | ");
+    if (run == "open") return Reader::still_open();
+    return run == "failed" ? Reader::failed(payment) : Reader::succeeded(payment);
+  }
 
  private:
   static void fail(const std::string& how) {
@@ -113,6 +120,8 @@ inline Script script;
   Returned function(const Input& input, Step& step) override { return script.act<Outcome>(#function, input, step); }
 #define DOES(function, Input) \
   void function(const Input& input, Step& step) override { script.act<v1::Nothing>(#function, input, step); }
+#define READS(function, Input, payment) \
+  Meaning function([[maybe_unused]] const Input& notice, Reader&) override { return script.read(#function, payment); }
 
 struct Kiosk : kiosk::steps::Kiosk {
   ACTS(open, kiosk::Opened, kiosk::Opened, kiosk::OpenSale)
@@ -124,6 +133,7 @@ struct Kiosk : kiosk::steps::Kiosk {
 };
 struct Payment : pending::steps::Payment {
   ACTS(charge, ChargeResult, pending::ChargeOutcome, pending::Placed)
+  READS(read_charge, pending::Notice, notice.charge_id())
   ACTS(finish_charge, FinishChargeResult, pending::FinishChargeOutcome, pending::Notice)
   ACTS(refund, pending::Refunded, pending::Refunded, pending::Charged)
   DOES(withdraw_charge, pending::Pending)
@@ -133,11 +143,13 @@ struct Shipping : pending::steps::Shipping {
 };
 struct Desk : pending_pivot::steps::Desk {
   ACTS(charge, ChargeResult, pending_pivot::ChargeOutcome, pending_pivot::Checked)
+  READS(read_charge, pending_pivot::Notice, notice.charge_id())
   ACTS(finish_charge, FinishChargeResult, pending_pivot::FinishChargeOutcome, pending_pivot::Notice)
   DOES(withdraw_charge, pending_pivot::Pending)
 };
 struct Deposits : pending_orchestrated::steps::Payment {
   ACTS(charge, ChargeResult, pending_orchestrated::ChargeOutcome, pending_orchestrated::ChargeCard)
+  READS(read_charge, pending_orchestrated::Notice, "")
   ACTS(finish_charge, FinishChargeResult, pending_orchestrated::FinishChargeOutcome, pending_orchestrated::Notice)
   ACTS(refund, pending_orchestrated::Refunded, pending_orchestrated::Refunded, pending_orchestrated::Charged)
 };
@@ -151,6 +163,7 @@ struct Sales : licence::steps::Sales {
   ACTS(cancel, licence::Lapsed, licence::Lapsed, licence::CancelSale)
 };
 struct Box : seat::steps::Box {
+  READS(read_confirm, seat::Payment, notice.receipt())
   ACTS(confirm, seat::Paid, seat::Paid, seat::Payment)
   ACTS(drop, seat::Dropped, seat::Dropped, seat::DropSeat)
   DOES(note, seat::SeatNote)
@@ -168,6 +181,7 @@ struct Approver : open_approval::steps::Manager {
 
 #undef ACTS
 #undef DOES
+#undef READS
 
 template <class... Steps>
 std::vector<std::shared_ptr<Participant>> cast() {

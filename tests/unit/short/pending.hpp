@@ -25,6 +25,10 @@ struct Payment : steps::Payment {
     if (order.cents() == 100) return quadrille::testing::message<Charged>(id);
     return quadrille::testing::message<Pending>(id);
   }
+  Meaning read_charge(const Notice& notice, Reader& reader) override {
+    if (notice.status() == "processing") return reader.still_open();
+    return notice.status() == "failed" ? reader.failed(notice.charge_id()) : reader.succeeded(notice.charge_id());
+  }
   FinishChargeResult finish_charge(const Notice& notice, Step& step) override {
     if (notice.status() == "processing") return step.already_recorded();
     if (notice.status() == "failed") return step.refuse<Declined>("no funds");
@@ -55,6 +59,9 @@ struct Desk : pending_pivot::steps::Desk {
   ChargeResult charge(const pending_pivot::Checked& ticket, Step&) override {
     return quadrille::testing::message<pending_pivot::Pending>("charge_id: 'ch_" + ticket.id() + "'");
   }
+  Meaning read_charge(const pending_pivot::Notice& notice, Reader& reader) override {
+    return reader.succeeded(notice.charge_id());
+  }
   FinishChargeResult finish_charge(const pending_pivot::Notice& notice, Step&) override {
     return quadrille::from<pending_pivot::Charged>(notice);
   }
@@ -71,6 +78,7 @@ struct Deposits : pending_orchestrated::steps::Payment {
   ChargeResult charge(const pending_orchestrated::ChargeCard&, Step&) override {
     return pending_orchestrated::Pending{};
   }
+  Meaning read_charge(const pending_orchestrated::Notice&, Reader& reader) override { return reader.succeeded(""); }
   FinishChargeResult finish_charge(const pending_orchestrated::Notice&, Step&) override {
     return pending_orchestrated::Charged{};
   }
@@ -90,6 +98,7 @@ struct Bank : pending_orchestrated::steps::Bank {
   DebitResult debit(const pending_orchestrated::CollectRest&, Step&) override {
     return pending_orchestrated::Requested{};
   }
+  Meaning read_debit(const pending_orchestrated::Statement&, Reader& reader) override { return reader.succeeded(""); }
   FinishDebitResult finish_debit(const pending_orchestrated::Statement&, Step&) override {
     return pending_orchestrated::Collected{};
   }

@@ -41,6 +41,9 @@ struct Payment : steps::Payment {
     if (charge.is_declined()) return PaymentDeclined{};
     return message<PaymentPending>("charge_id: '" + charge.text("id") + "'");
   }
+  Meaning read_charge(const PaymentNotice& notice, Reader& reader) override {
+    return notice.is_paid() ? reader.succeeded(notice.charge_id()) : reader.failed(notice.charge_id());
+  }
   FinishChargeResult finish_charge(const PaymentNotice& notice, Step&, const State&) override {
     if (notice.is_paid()) return from<PaymentCharged>(notice);
     return PaymentDeclined{};
@@ -135,6 +138,9 @@ struct Payment : steps::Payment {
         step, "/charges", {{"amount", 300}, {"after", state.has<Pending>() ? state.last<Pending>().charge_id() : ""}});
     if (charge.is_declined()) return message<Declined>("charge_id: '" + charge.text("charge") + "'");
     return message<Pending>("charge_id: '" + charge.text("id") + "'");
+  }
+  Meaning read_charge(const Notice& notice, Reader& reader) override {
+    return notice.is_paid() ? reader.succeeded(notice.charge_id()) : reader.failed(notice.charge_id());
   }
   FinishChargeResult finish_charge(const Notice& notice, Step&) override {
     if (notice.is_paid()) return quadrille::from<Charged>(notice);

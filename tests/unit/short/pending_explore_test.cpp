@@ -98,8 +98,8 @@ struct KeepsLateMoney : Payment {
 };
 
 struct TakesEveryNoticeForMoney : Payment {
-  FinishChargeResult finish_charge(const PaymentNotice&, Step&, const State& state) override {
-    return from<PaymentCharged>(state.last<PaymentPending>());
+  Meaning read_charge(const PaymentNotice& notice, Reader& reader) override {
+    return reader.succeeded(notice.charge_id());
   }
 };
 

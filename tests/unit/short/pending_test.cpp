@@ -43,7 +43,7 @@ TEST_F(OrWaits, NoticeBringsTheResultOnce) {
   system.expect_state(saga, SagaState::running);
   EXPECT_EQ(notify("paid"), "accepted");
   EXPECT_THAT(notify("paid"), HasSubstr("nothing new"));
-  EXPECT_THAT(notify("failed"), HasSubstr("it brings Declined after Charged"));
+  EXPECT_THAT(notify("failed"), HasSubstr("it reports the failure of a payment that has succeeded"));
   system.when(message<Sign>("id: '1'"));
   system.advance(1h).expect_state(saga, SagaState::completed);
   EXPECT_EQ(system.count<Charged>(), 1);
@@ -150,6 +150,9 @@ struct Retrying : pending_retry::steps::Payment {
   ChargeResult charge(const pending_retry::Due&, Step& step) override {
     return message<pending_retry::Pending>("charge_id: 'ch_" + std::to_string(step.round().number) + "'");
   }
+  Meaning read_charge(const pending_retry::Notice& notice, Reader& reader) override {
+    return reader.succeeded(notice.charge_id());
+  }
   FinishChargeResult finish_charge(const pending_retry::Notice& notice, Step&) override {
     return quadrille::from<pending_retry::Charged>(notice);
   }
@@ -187,6 +190,9 @@ TEST_F(OrWaits, OnlyTheCurrentTryOfALoopCounts) {
 TEST_F(OrWaits, RepeatedFailureDoesNotForkALoop) {
   struct Failing : Retrying {
     using Retrying::Retrying;
+    Meaning read_charge(const pending_retry::Notice& notice, Reader& reader) override {
+      return reader.failed(notice.charge_id());
+    }
     FinishChargeResult finish_charge(const pending_retry::Notice& notice, Step&) override {
       return quadrille::from<pending_retry::Declined>(notice);
     }

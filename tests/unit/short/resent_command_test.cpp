@@ -41,6 +41,7 @@ using namespace std::chrono_literals;
 
 struct Deposits : steps::Payment {
   ChargeResult charge(const ChargeCard&, Step&) override { return Charged{}; }
+  Meaning read_charge(const Notice&, Reader& reader) override { return reader.succeeded(""); }
   FinishChargeResult finish_charge(const Notice&, Step&) override { return Charged{}; }
   Refunded refund(const Charged&, Step&) override { return {}; }
 };
@@ -50,6 +51,7 @@ struct RefusesOnce : steps::Bank {
     if (++debits == 1) return Bounced{};
     return Collected{};
   }
+  Meaning read_debit(const Statement&, Reader& reader) override { return reader.succeeded(""); }
   FinishDebitResult finish_debit(const Statement&, Step&) override { return Collected{}; }
   int debits = 0;
 };

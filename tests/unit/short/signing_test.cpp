@@ -12,6 +12,7 @@ using quadrille::testing::Choreography;
 
 struct Office : steps::Office {
   SignResult sign(const Drafted& /*paper*/, Step& /*step*/) override { return Sent{}; }
+  Meaning read_sign(const Notice&, Reader& reader) override { return reader.succeeded(""); }
   FinishSignResult finish_sign(const Notice& /*notice*/, Step& /*step*/) override { return Signed{}; }
   PlanResult plan(const PlanCause& /*cause*/, Step& step) override {
     if (step.round().last) return Enough{};

@@ -30,6 +30,7 @@ struct Till : steps::Till {
     if (pays_at_once) return quadrille::from<Charged>(pending);
     return pending;
   }
+  Meaning read_charge(const Paid& paid, Reader& reader) override { return reader.succeeded(paid.charge_id()); }
   FinishChargeResult finish_charge(const Paid& paid, Step&) override { return quadrille::from<Charged>(paid); }
   Refunded refund(const Charged&, Step& step) override {
     step.call("refund", [&](const std::string& key) { refunds[step.key()].insert(key); },

@@ -39,6 +39,7 @@ struct PickyCourier : steps::Courier {
     if (order.cents() % 3 == 0) return step.refuse<DeliveryRefused>("too heavy", order);
     return quadrille::from<Dispatched>(order);
   }
+  Meaning read_deliver(const Arrival&, Reader& reader) override { return reader.succeeded(""); }
   FinishDeliverResult finish_deliver(const Arrival&, Step&) override { return Delivered{}; }
 };
 

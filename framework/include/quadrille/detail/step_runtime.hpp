@@ -2,6 +2,7 @@
 
 #include "quadrille/copy_by_name.hpp"
 #include "quadrille/key_retention.hpp"
+#include "quadrille/meaning.hpp"
 #include "quadrille/recordable.hpp"
 
 #include <google/protobuf/message.h>
@@ -72,6 +73,8 @@ struct StepCode {
       undo{};
   /// Calls the function that withdraws what the step with this index waits for.
   std::function<void(int step_index, const google::protobuf::Message& pending)> withdraw{};
+  /// Calls the function that reads the step's command. Empty if the step cannot have one.
+  std::function<Meaning()> read{};
 };
 
 enum class LogLevel : std::uint8_t { debug, info, warn, error };
@@ -91,6 +94,7 @@ class Runner {
   /// Precedes Step::call(), also in a replay.
   virtual void before_call() = 0;
   [[nodiscard]] virtual bool runs_command() const = 0;
+  [[nodiscard]] virtual const Meaning& meaning() const = 0;
   virtual void note_no_reversal() = 0;
   [[nodiscard]] virtual bool has_used_sql() const = 0;
   virtual void keep_changes() = 0;
@@ -126,8 +130,7 @@ struct OutsideCall {
   std::string_view provider{};  ///< if set, a temporary failure may be an outage of that provider
   CallTerms terms{};
   std::string answer_type{};
-  Function function{};           ///< returns the encoded answer
-  bool returns_nothing = false;  ///< to the step, so the step's result cannot depend on the answer
+  Function function{};  ///< returns the encoded answer
 
   /// If the function throws, it may leave the provider's response here for the step record.
   std::optional<std::string> answer{};
@@ -137,7 +140,6 @@ struct OutsideCall {
   /// Treats a recorded response as `function` treats a new one: sets its meaning, and returns the answer or throws.
   std::function<std::string(CallResponse&)> interpret{};
   bool has_judge = false;
-  std::shared_ptr<const bool> is_answer_used{};  ///< becomes true when the step looks at the answer's content
 };
 
 /// What the runtime, replay and the test kit implement behind the templates of Step.

@@ -3,6 +3,7 @@
 #include "quadrille/from.hpp"
 #include "quadrille/history.hpp"
 #include "quadrille/participant.hpp"
+#include "quadrille/reader.hpp"
 #include "quadrille/result.hpp"
 #include "quadrille/routes.hpp"
 #include "quadrille/run.hpp"
@@ -26,6 +27,7 @@ struct TableRow {
   Outcome (*call)(Participant&, Signature, const StepInput&) = nullptr;  ///< null for a step without code
   /// Set for a step that finishes another one.
   void (*withdraw)(Participant&, const google::protobuf::Message& pending, Step&) = nullptr;
+  Meaning (*read)(Participant&, const google::protobuf::Message& command, Reader&) = nullptr;
 };
 using StepTable = std::vector<TableRow>;
 
@@ -50,8 +52,13 @@ class StepsBase : public Participant, public Routes {
     const auto withdraw = [&](int index, const google::protobuf::Message& pending) {
       step_table().at(static_cast<std::size_t>(index)).withdraw(*this, pending, step);
     };
+    const auto read = [&] {
+      Reader reader(step);
+      return row.read(*this, trigger, reader);
+    };
     StepCode code{.undo = std::cref(undo), .withdraw = std::cref(withdraw)};
     if (row.call != nullptr) code.call = std::cref(call);
+    if (row.read != nullptr) code.read = std::cref(read);
     return runtime_of(step).step_runner().run(row.entry, trigger, step, code);
   }
 
@@ -63,6 +70,10 @@ class StepsBase : public Participant, public Routes {
   /// The body of a function that the participant's class does not override.
   static AlreadyRecorded NoCode(Step& step) {
     runtime_of(step).step_runner().note_no_code();
+    return {};
+  }
+  static Meaning NoReader(Reader& reader) {
+    NoCode(reader.step_);
     return {};
   }
 
@@ -103,6 +114,14 @@ struct Rows {
       }
       if (signature == Signature::trigger) return call(trigger, in.step);
       return call(trigger, in.step, static_cast<const typename Self::Folded&>(in.aggregate).state());
+    };
+    return row;
+  }
+
+  template <class Command, class Function>
+  static TableRow reading(Function, TableRow row) {
+    row.read = [](Participant& self, const google::protobuf::Message& command, Reader& reader) {
+      return Function()(static_cast<Self&>(self), static_cast<const Command&>(command), reader);
     };
     return row;
   }
@@ -162,6 +181,11 @@ struct Remove_passes_on_from_this_step_in_the_contract {};
 /// Whether the class `Service` overrides a function of this step, and whether it leaves a step without code alone.
 #define QUADRILLE_HAS_CODE(function, ...) QUADRILLE_STEP_CHECK(function, __VA_ARGS__)::has_code
 #define QUADRILLE_HAS_NO_CODE(function, ...) QUADRILLE_STEP_CHECK(function, __VA_ARGS__)::has_no_other_code
+
+/// Whether the class `Service` overrides the reader of this command. A private override cannot be inspected, and
+/// counts.
+#define QUADRILLE_HAS_READER(function, Command) \
+  !requires { requires std::is_same_v<decltype(&Service::function), Meaning (Generated::*)(const Command&, Reader&)>; }
 
 /// These declare signatures that would look right, so that the compiler rejects an override with the repair.
 #define QUADRILLE_REJECT_STATE_FIRST(function, Trigger)                                                      \

@@ -77,6 +77,9 @@ struct Fair : steps::FairWith<Visit> {
     return {};
   }
   Invited invite(const Seats&, Step&) override { return {}; }
+  Meaning read_confirm(const ConfirmVisit& answer, Reader& reader) override {
+    return answer.comes() ? reader.succeeded("") : reader.failed("");
+  }
   ConfirmOutcome confirm(const ConfirmVisit& command, Step& step) override {
     ConfirmOutcome outcome;
     if (command.comes() && ask(step, "charge", "deposit", deposit_cents))

@@ -29,6 +29,7 @@ struct Checkout : steps::Checkout {
     page.set_payment_ref("ref-" + held.id());  // a real provider chooses it
     return page;
   }
+  Meaning read_confirm(const ConfirmPayment&, Reader& reader) override { return reader.succeeded(""); }
   Paid confirm(const ConfirmPayment&, Step&) override { return {}; }
   Expired expire(const Timer&, Step&) override { return {}; }
 };

@@ -1,4 +1,4 @@
-// Notices of a step with `or_waits` that meet the stored answers of earlier runs.
+// Notices of a step with `or_waits` whose reader asks the provider.
 #include "garage.hpp"
 #include "quadrille/detail/provider_stand_in.hpp"
 #include "quadrille/provider.hpp"
@@ -11,22 +11,7 @@ struct AskingGarage : Garage {
   AskingGarage() {
     network.serve(&bank);
     on_failure = [this](Step& step) { bank.post(step, "/mails"); };
-  }
-  FinishChargeResult finish_charge(const Notice& notice, Step& step, const State& state) override {
-    auto complete = notice;
-    if (notice.status().empty()) complete.set_status(ask(step));
-    return Garage::finish_charge(complete, step, state);
-  }
-  std::string ask(Step& step) {
-    if (step.key() == "empty") {
-      const auto receipt = step.call("receipt", [this](const std::string&) { return std::string(is_paid ? "r" : ""); },
-                                     {.keeps_keys = std::chrono::hours(6)});
-      return receipt.empty() ? "failed" : "paid";
-    }
-    if (step.key().ends_with("sdk"))
-      return step.call("inquire", [this](const std::string&) { return status(); },
-                       {.keeps_keys = std::chrono::hours(6)});
-    return bank.post(step, "/inquiries", {}, {.only_reads = step.key().ends_with("read")}).text("status");
+    inquire = [this](Reader& reader) { return bank.inquire(reader, "/inquiries").text("status"); };
   }
   [[nodiscard]] std::string status() const { return is_paid ? "paid" : is_open ? "processing" : "failed"; }
 
@@ -40,9 +25,9 @@ struct AskingGarage : Garage {
   }};
 };
 
-class OldAnswers : public LaterResults {
+class Inquiries : public LaterResults {
  protected:
-  ~OldAnswers() override { stop(); }
+  ~Inquiries() override { stop(); }
   /// Sends a notice, and waits until it has been tried.
   void tell(const std::string& id, const std::string& status = "", const std::string& transfer = "") {
     notify(id, status, transfer);
@@ -52,24 +37,7 @@ class OldAnswers : public LaterResults {
   AskingGarage asking_;
 };
 
-TEST_F(OldAnswers, NoticeThatWouldGetTheOldAnswerToItsInquiryIsParked) {
-  start(asking_);
-  const std::vector<std::string> ids{"client", "sdk", "empty", "more-fields"};
-  for (const auto& id : ids) {
-    book(id);
-    tell(id);
-    ASSERT_TRUE(records(id, "Dropped"));
-  }
-  EXPECT_EQ(parked(), "");
-  asking_.is_paid = true;
-  for (const auto& id : ids) {
-    tell(id, "", id == "more-fields" ? "t1" : "");
-    EXPECT_THAT(parked(), HasSubstr("ch_" + id + ": no step takes this notice, because its result would rest on"));
-  }
-  EXPECT_EQ(asking_.mails, 4);
-}
-
-TEST_F(OldAnswers, InquiryThatIsMarkedAsAReadFindsALatePayment) {
+TEST_F(Inquiries, ARepeatedFailureSendsNoMailAndALatePaymentIsFound) {
   start(asking_);
   book("read");
   for (int copy = 0; copy < 2; ++copy) tell("read");
@@ -81,7 +49,7 @@ TEST_F(OldAnswers, InquiryThatIsMarkedAsAReadFindsALatePayment) {
   EXPECT_EQ(asking_.refunds, 1);
 }
 
-TEST_F(OldAnswers, InquiryIsSentAgainWhileACancelledPaymentHasNoResult) {
+TEST_F(Inquiries, InquiryIsSentAgainWhileACancelledPaymentHasNoResult) {
   asking_.is_open = true;
   start(asking_);
   book("1");
@@ -93,7 +61,7 @@ TEST_F(OldAnswers, InquiryIsSentAgainWhileACancelledPaymentHasNoResult) {
   EXPECT_EQ(as_owner("SELECT count(*) FROM quadrille.events WHERE type = 'hire.ChargedLate'"), "1");
 }
 
-TEST_F(OldAnswers, InquiryAfterASuccessIsNotTakenForARepetition) {
+TEST_F(Inquiries, InquiryAfterASuccessIsNotTakenForARepetition) {
   asking_.is_paid = true;
   start(asking_);
   book("1");
@@ -101,10 +69,10 @@ TEST_F(OldAnswers, InquiryAfterASuccessIsNotTakenForARepetition) {
   ASSERT_TRUE(records("1", "Handed"));
   asking_.is_paid = false;
   tell("1");
-  EXPECT_THAT(parked(), HasSubstr("its result would rest on"));
+  EXPECT_THAT(parked(), HasSubstr("the failure of a payment that has succeeded"));
 }
 
-TEST_F(OldAnswers, UsualNoticeIsSilentAlsoIfItsStepReadsTheAnswerOfASharedCall) {
+TEST_F(Inquiries, TheUsualNoticeOfAnImmediateResultRunsNoStep) {
   asking_.on_failure = [this](Step& step) { static_cast<void>(asking_.bank.post(step, "/mails").text("status")); };
   asking_.paid = [this](Charged charged, Step& step) {
     charged.set_account(asking_.bank.post(step, "/invoices").text("status"));
@@ -119,7 +87,7 @@ TEST_F(OldAnswers, UsualNoticeIsSilentAlsoIfItsStepReadsTheAnswerOfASharedCall) 
   EXPECT_EQ(asking_.mails, 1);
 }
 
-TEST_F(OldAnswers, LateSuccessMakesEachCallOnceAlsoOneThatTheChargeHasMade) {
+TEST_F(Inquiries, LateSuccessMakesEachCallOnceAlsoOneThatTheChargeHasMade) {
   asking_.on_failure = [this](Step& step) {
     step.call("refresh", [this](const std::string&) { ++asking_.mails; }, {.keeps_keys = std::chrono::hours(6)});
   };
@@ -135,24 +103,6 @@ TEST_F(OldAnswers, LateSuccessMakesEachCallOnceAlsoOneThatTheChargeHasMade) {
   EXPECT_EQ(asking_.mails, 2);
   EXPECT_EQ(asking_.captures, 1);
   EXPECT_EQ(total("takings"), "1");
-}
-
-TEST_F(OldAnswers, LateSuccessIsParkedBeforeItWouldCaptureWithAnotherSession) {
-  const auto session = [this](Step& step) {
-    return std::to_string(step.call("session", [this](const std::string&) { return ++asking_.mails; },
-                                    {.keeps_keys = std::chrono::hours(6)}));
-  };
-  asking_.on_failure = session;
-  asking_.paid = [this, session](Charged charged, Step& step) {
-    step.call("capture in session " + session(step), [this](const std::string&) { ++asking_.captures; },
-              {.keeps_keys = std::chrono::hours(6)});
-    return charged;
-  };
-  start(asking_);
-  book("declined", "Dropped");
-  tell("declined", "paid");
-  EXPECT_THAT(parked(), HasSubstr("would now repeat a call with other values"));
-  EXPECT_EQ(asking_.captures, 1);
 }
 
 }  // namespace
