@@ -23,6 +23,16 @@ struct Bytea {
   friend bool operator==(const Bytea&, const Bytea&) = default;
 };
 
+/// A `bytes` field for a statement whose parameter types the server does not tell, such as CALL.
+[[nodiscard]] inline Bytea bytea(std::string_view bytes) { return {std::string(bytes)}; }
+
+/// The same for a `repeated bytes` field.
+[[nodiscard]] inline std::vector<Bytea> bytea(const google::protobuf::RepeatedPtrField<std::string>& values) {
+  std::vector<Bytea> array;
+  for (const auto& value : values) array.push_back(bytea(value));
+  return array;
+}
+
 /// @cond
 namespace sql_detail {
 
