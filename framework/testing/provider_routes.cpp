@@ -83,6 +83,8 @@ FakeProvider& FakeProvider::withdraws(const std::string& path, Members members) 
 
 FakeProvider& FakeProvider::notifies(const google::protobuf::Message& paid, const google::protobuf::Message& failed) {
   const std::scoped_lock lock(mutex_);
+  if (paid_notice_ && paid_notice_->GetDescriptor() != paid.GetDescriptor())
+    throw std::runtime_error("a FakeProvider sends one type of notice; let one step be pending in each story");
   paid_notice_.reset(paid.New());
   paid_notice_->CopyFrom(paid);
   failed_notice_.reset(failed.New());

@@ -129,6 +129,12 @@ TEST(PendingExplorer, ReportsACompletedSagaWhosePaymentHasFailed) {
   EXPECT_THAT(violations(), ElementsAre(HasSubstr("has failed, and its saga is COMPLETED")));
 }
 
+TEST(PendingExplorer, RefusesASecondTypeOfNotice) {
+  FakeProvider bank;
+  bank.notifies(notice("succeeded"), notice("failed"));
+  EXPECT_THROW(bank.notifies(PaymentPending(), PaymentPending()), std::runtime_error);
+}
+
 struct ToleratesARefusedWithdrawal : Payment {
   void withdraw_charge(const PaymentPending& pending, Step& step) override {
     const auto answer = bank.post(step, {"/charges/{}/cancel", pending.charge_id()}, {}, {.declines = std::set{400}});
