@@ -197,9 +197,10 @@ bool ends_wait(const Model& model, const Step& timer, const Step& step, const Ev
     if (!step.pending.empty() && step.is_rival_of(timer)) return event.name != step.pending;
     if (limits_other_outcome(model, timer, step, event) && is_carried_on(model, *participant, *arming, event))
       return true;
-  } else if (wins_against_timer(model, *participant, step, timer, event) ||
-             ends_with_its_wait(model, *participant, timer, step, event)) {
+  } else if (wins_against_timer(model, *participant, step, timer, event)) {
     return true;
+  } else if (ends_with_its_wait(model, *participant, timer, step, event)) {
+    return !event.is_end() || ends_its_saga(model, *participant, timer, *arming, event);
   }
   return is_cancelled_by_end(model, timer, step, event) && ends_its_saga(model, *participant, timer, *arming, event);
 }

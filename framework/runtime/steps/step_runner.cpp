@@ -72,6 +72,9 @@ MessagePtr StepRunner::run_for_notice(const detail::StepEntry& entry, const Mess
                                       const detail::StepCode& code) {
   const auto& read = notice_.value();  // NOLINT(bugprone-unchecked-optional-access)
   if (read.verdict() == NoticeVerdict::park_for_operator) throw Error(Disposition::park, read.meaning().reason);
+  if (read.verdict() == NoticeVerdict::read_again)
+    throw Error(Disposition::retry, contract::reader_function(run_.step) +
+                                        " reads the notice as still open, although an earlier attempt has made a call");
   read.require_payment_field(notice);
   if (read.verdict() != NoticeVerdict::run && read.verdict() != NoticeVerdict::run_late) {
     objection_ = read.objection();

@@ -118,9 +118,9 @@ void NoticeRun::check(Message& outcome) const {
   const auto successes = successes_in(outcome);
   if (!successes.empty() && meaning_.kind == Meaning::Kind::failed)
     refuse("succeeds for a notice that " + contract::reader_function(run_.step) + " has read as failed");
-  // No second failure may commit, and the money may be there all the same.
-  if (successes.empty() && facts_.has_result && meaning_.has_succeeded())
-    refuse("refuses a payment that has succeeded after a failure; check it at the provider, and discard the notice");
+  // No failure can be recorded any more, and the money may be there all the same.
+  if (successes.empty() && meaning_.has_succeeded() && (facts_.has_result || verdict_ == NoticeVerdict::run_late))
+    refuse("refuses a payment that has succeeded late; check it at the provider, and discard the notice");
   if (!meaning_.has_succeeded()) return;
   for (auto* success : successes) {
     const auto name = payment_field(*success);

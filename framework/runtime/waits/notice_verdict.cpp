@@ -46,8 +46,9 @@ NoticeVerdict judge_meaning(const NoticeFacts& facts) {
 
 NoticeVerdict judge_notice(const NoticeFacts& facts) {
   const auto verdict = judge_meaning(facts);
-  if (!facts.has_made_call || verdict == run || verdict == run_late) return verdict;
-  // A capture has happened, whatever the provider says by now, so the step has to record it.
+  if (!facts.has_made_call || verdict == run || verdict == run_late || verdict == park_for_operator) return verdict;
+  if (facts.meaning == Meaning::Kind::still_open) return read_again;
+  // A capture has happened, so the step has to record its outcome.
   if (facts.wait == WaitState::ended) return facts.can_be_late ? run_late : verdict;
   return facts.wait == WaitState::succeeded ? verdict : run;
 }

@@ -20,7 +20,8 @@ struct NoticeFacts {
 enum class NoticeVerdict : std::uint8_t {
   nothing,
   run,
-  run_late,  ///< a success is recorded as late and undone, and a failure commits without an event
+  run_late,    ///< a success is recorded as late and undone, and a failure commits without an event
+  read_again,  ///< a call has been made for a payment whose id and result the reader no longer tells
   park_for_operator,
   park_second_payment,
   park_late_success,

@@ -81,13 +81,15 @@ bool Withdrawals::confirm(const detail::StepCode& code, const Awaited& one) {
   const auto event = run_.part.parse(one.pending->type->name, one.pending->payload);
   if (lacks_reference(finisher, *event)) return false;
   bool is_confirmed = false;
+  const auto earlier_calls = notes_.begun_calls;
   is_running_ = notes_.has_code = true;
   calls_.withdraw(timer_for(finisher, *one.pending, run_.cause), [&] {
     try {
       code.withdraw(finisher.index, *event);
       is_confirmed = notes_.has_code;
     } catch (const Error& error) {
-      if (calls_.is_stopped() || notes_.has_database_error || !is_final(&error)) throw;
+      const bool may_have_withdrawn = notes_.begun_calls > earlier_calls + 1;  // only an operator can tell
+      if (calls_.is_stopped() || notes_.has_database_error || !is_final(&error) || may_have_withdrawn) throw;
       runner_.log(detail::LogLevel::warn,
                   "the withdrawal of " + one.pending->type->short_name +
                       " was refused, so the saga waits for its result: " + without_personal(error.what(), *event));

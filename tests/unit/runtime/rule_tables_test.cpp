@@ -156,8 +156,9 @@ TEST(RuleTables, ANoticeIsJudgedByItsMeaningAndItsWait) {
     EXPECT_EQ(verdict(Meaning::Kind::still_open), nothing);
     EXPECT_EQ(verdict(Meaning::Kind::needs_operator), park_for_operator);
   }
-  EXPECT_EQ(judge_notice({.wait = open, .has_made_call = true}), run);
-  EXPECT_EQ(judge_notice({.wait = ended, .can_be_late = true, .has_made_call = true}), run_late);
+  EXPECT_EQ(judge_notice({.meaning = Meaning::Kind::failed, .has_made_call = true}), run);
+  EXPECT_EQ(judge_notice({.meaning = Meaning::Kind::still_open, .has_made_call = true}), read_again);
+  EXPECT_EQ(judge_notice({.meaning = Meaning::Kind::needs_operator, .has_made_call = true}), park_for_operator);
 }
 
 TEST(RuleTables, ANoticeFollowsTheEarlierOnesOfItsAggregateAndSaga) {

@@ -110,6 +110,26 @@ TEST(WaitEndings, EveryOrderOfNoticesCancellationsAndTimeoutsLeavesExactBooks) {
   }
 }
 
+struct PickyTill : TollTill {
+  using TollTill::TollTill;
+  FinishChargeResult finish_charge(const toll::Notice&, Step& step) override {
+    step.give("takings", 1);
+    return toll::Declined{};
+  }
+};
+
+TEST(WaitEndings, ALatePaymentThatItsStepRefusesIsNotForgotten) {
+  Requests requests;
+  Choreography system;
+  system.add<toll::steps::Desk>().add(std::make_unique<PickyTill>(requests)).add<TollGate>();
+  system.when(message<toll::BookTrip>("id: '1'"));
+  system.advance(11min);
+  std::string error;
+  EXPECT_FALSE(is_taken<toll::Notice>(system, "id: '1' payment: 'a' is_paid: true", &error));
+  EXPECT_THAT(error, ::testing::HasSubstr("refuses a payment that has succeeded late"));
+  EXPECT_EQ(system.free("till", "takings"), 0);
+}
+
 struct TransferWallet : remittance::steps::Wallet {
   TakeResult take(const remittance::Requested&, Step& step) override {
     if (step.take("balance", 1000)) return remittance::Taken{};
@@ -171,6 +191,21 @@ TEST(WaitEndings, APayoutIsCancelledOnlyOnceItsBankHasConfirmedThat) {
   system.advance(2min).expect_state(saga, SagaState::cancelled);
   EXPECT_EQ(system.free("wallet", "balance"), 1000);
   EXPECT_EQ(system.free("payouts", "stopped"), 1);
+}
+
+struct MailingPayouts : UnstoppablePayouts {
+  void withdraw_send(const remittance::Sent&, Step& step) override {
+    step.call("stop", [](const std::string&) {}, keeps_keys);
+    const auto refuse = [](const std::string&) { throw quadrille::Error(quadrille::Disposition::park, "no address"); };
+    step.call("mail", refuse, keeps_keys);
+  }
+};
+
+TEST(WaitEndings, AWithdrawalThatIsRefusedHalfwayNeedsAnOperator) {
+  Choreography system;
+  cancelled_payout(system, std::make_unique<MailingPayouts>());
+  EXPECT_THAT(system.stuck("payouts"), ::testing::ElementsAre(::testing::HasSubstr("no address")));
+  EXPECT_EQ(system.free("wallet", "balance"), 0);
 }
 
 struct Approvals : leave::steps::Approvals {
