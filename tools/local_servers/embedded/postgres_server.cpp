@@ -184,7 +184,8 @@ ChildProcess PostgresServer::run(std::vector<std::string> arguments,
 
 void PostgresServer::make_cluster() {
   const auto model = template_folder(binaries_);
-  password_ = model && std::filesystem::exists(*model) ? first_line(*model / "password") : new_uuid();
+  const bool copies_model = model && std::filesystem::exists(*model);  // another process may create it at any time
+  password_ = copies_model ? first_line(*model / "password") : new_uuid();
   const auto password_file = options_.folder / "password";
   write_private(password_file, password_);
   write_private(log(), "");
@@ -193,7 +194,7 @@ void PostgresServer::make_cluster() {
     give_to(log(), *user_);
   }
   if (!model) return initialize();
-  if (std::filesystem::exists(*model)) return copy_all(*model / "data", options_.folder / "data");
+  if (copies_model) return copy_all(*model / "data", options_.folder / "data");
   initialize();
   keep_as_template(options_.folder, *model);
 }
