@@ -2,7 +2,7 @@
 
 #include "core/lower_case.hpp"
 #include "provider/endpoint.hpp"
-#include "runtime/steps/step_runner.hpp"
+#include "runtime/runner/step_runner.hpp"
 
 #include <algorithm>
 

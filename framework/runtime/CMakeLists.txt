@@ -4,10 +4,10 @@ quadrille_library(manual SOURCES config/manual.cpp DEPS CLI11::CLI11)
 # The loops, over the ports alone.
 quadrille_library(runtime
   SOURCES
+    admission/step_admission.cpp
     calls/call_conflicts.cpp
     calls/call_decision.cpp
     calls/call_journal.cpp
-    calls/outages.cpp
     calls/provider_gate.cpp
     calls/step_calls.cpp
     commands/callers.cpp
@@ -22,6 +22,7 @@ quadrille_library(runtime
     commands/submitted_command.cpp
     commands/webhook_body.cpp
     common/fault_point.cpp
+    common/outages.cpp
     common/provider_stand_in.cpp
     config/common_options.cpp
     config/configuration.cpp
@@ -100,34 +101,26 @@ quadrille_library(runtime
     records/step_recorder.cpp
     records/step_spans.cpp
     resends/resent_command.cpp
+    runner/run_changes.cpp
+    runner/step_context.cpp
+    runner/step_runner.cpp
     service/housekeeper.cpp
     service/loops.cpp
     service/metered_broker.cpp
     service/service.cpp
     service/store_clock.cpp
     steps/edited_retry.cpp
-    steps/event_checks.cpp
-    steps/event_handler.cpp
     steps/failure.cpp
     steps/hand.cpp
-    steps/hop_count.cpp
-    steps/join.cpp
     steps/parameter_types.cpp
     steps/part.cpp
-    steps/patience.cpp
     steps/personal_text.cpp
     steps/retry_policy.cpp
     steps/rounds.cpp
-    steps/run_changes.cpp
     steps/saga_facts.cpp
-    steps/side_rows.cpp
-    steps/step_admission.cpp
-    steps/step_context.cpp
-    steps/step_runner.cpp
     steps/supervision.cpp
     steps/tally.cpp
     steps/timer_plan.cpp
-    steps/unit_of_work.cpp
     timers/sweeper.cpp
     timers/timer_job.cpp
     timers/timer_rule.cpp
@@ -142,6 +135,13 @@ quadrille_library(runtime
     webhooks/notice_routes.cpp
     webhooks/signature.cpp
     webhooks/stored_notice.cpp
+    work/event_checks.cpp
+    work/event_handler.cpp
+    work/hop_count.cpp
+    work/join.cpp
+    work/patience.cpp
+    work/side_rows.cpp
+    work/unit_of_work.cpp
   DEPS quadrille::api quadrille::core quadrille::contract quadrille::history quadrille::telemetry quadrille::http Threads::Threads
   PRIVATE quadrille::version quadrille::manual CLI11::CLI11 nlohmann_json::nlohmann_json)
 target_compile_definitions(quadrille_runtime PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}" $<$<BOOL:${QUADRILLE_FAULT_POINTS}>:QUADRILLE_FAULT_POINTS>)

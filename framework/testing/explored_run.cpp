@@ -5,7 +5,7 @@
 #include "core/short_name.hpp"
 #include "core/time_text.hpp"
 #include "runtime/records/effect_step.hpp"
-#include "runtime/steps/step_runner.hpp"
+#include "runtime/runner/step_runner.hpp"
 
 #include <algorithm>
 #include <limits>

@@ -2,7 +2,7 @@
 
 #include "core/sql_shape.hpp"
 #include "runtime/records/effect_step.hpp"
-#include "runtime/steps/step_runner.hpp"
+#include "runtime/runner/step_runner.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -8,7 +8,7 @@
 #include "quadrille/testing/replayed.hpp"
 #include "runtime/records/effect_step.hpp"
 #include "runtime/steps/part.hpp"
-#include "runtime/steps/unit_of_work.hpp"
+#include "runtime/work/unit_of_work.hpp"
 #include "runtime/waits/waits.hpp"
 #include "testing/witness.hpp"
 

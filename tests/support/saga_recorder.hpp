@@ -4,7 +4,7 @@
 #include "memory/memory_store.hpp"
 #include "quadrille/participant.hpp"
 #include "runtime/steps/part.hpp"
-#include "runtime/steps/unit_of_work.hpp"
+#include "runtime/work/unit_of_work.hpp"
 
 #include <google/protobuf/message.h>
 

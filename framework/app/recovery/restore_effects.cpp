@@ -9,8 +9,8 @@
 #include "postgres/postgres_store.hpp"
 #include "quadrille/exit_code.hpp"
 #include "runtime/config/settings.hpp"
-#include "runtime/steps/event_handler.hpp"
 #include "runtime/steps/supervision.hpp"
+#include "runtime/work/event_handler.hpp"
 
 #include <algorithm>
 

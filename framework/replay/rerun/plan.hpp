@@ -6,7 +6,7 @@
 #include "quadrille/casefile/v1/report.pb.h"
 #include "replay/rerun/recording.hpp"
 #include "runtime/steps/part.hpp"
-#include "runtime/steps/unit_of_work.hpp"
+#include "runtime/work/unit_of_work.hpp"
 
 #include <optional>
 #include <set>

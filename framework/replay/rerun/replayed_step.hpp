@@ -2,7 +2,7 @@
 
 #include "replay/rerun/watched.hpp"
 #include "runtime/records/effect_step.hpp"
-#include "runtime/steps/step_runner.hpp"
+#include "runtime/runner/step_runner.hpp"
 
 namespace quadrille::rerun {
 

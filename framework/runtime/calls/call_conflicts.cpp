@@ -89,12 +89,16 @@ v1::StepKind kind_of_caller(const Part& part, const CallRecord& call) {
 }
 
 AwaitsCall::AwaitsCall(const CallRecord& call, TimePoint now)
-    : Error(Disposition::retry,
-            "waits for step " + call.step + ", whose call " + call.key() +
-                (call.is_unknown() ? " has an unknown result" : " is answered but not recorded yet")) {
+    : DescribedError(Disposition::retry,
+                     "waits for step " + call.step + ", whose call " + call.key() +
+                         (call.is_unknown() ? " has an unknown result" : " is answered but not recorded yet")) {
   using std::chrono::milliseconds;
   const auto age = std::chrono::duration_cast<milliseconds>(now - std::max(call.started_at, call.first_sent_at));
   delay = std::clamp<milliseconds>(age / 4, milliseconds(200), std::chrono::seconds(30));
+}
+
+Failure AwaitsCall::as_failure(const std::string& step) const {
+  return {Failure::Kind::waiting, what(), reason_class(), step, nullptr, delay, WaitsFor::call};
 }
 
 bool may_hold_up(const CallRecord& call) { return !is_withdrawal(call.step) && call.is_pending() && call.stands(); }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "ports/calls.hpp"
+#include "runtime/steps/failure.hpp"
 #include "runtime/steps/part.hpp"
 
 #include <set>
@@ -16,9 +17,10 @@ inline constexpr std::chrono::minutes open_call_patience{5};
 [[nodiscard]] v1::StepKind kind_of_caller(const Part& part, const CallRecord& call);
 
 /// Thrown by a step that cannot run before the result of another step's call is known. Not a failed attempt.
-class AwaitsCall final : public Error {
+class AwaitsCall final : public DescribedError {
  public:
   AwaitsCall(const CallRecord& call, TimePoint now);
+  [[nodiscard]] Failure as_failure(const std::string& step) const override;
   std::chrono::milliseconds delay;  ///< until it is worth looking again
 };
 

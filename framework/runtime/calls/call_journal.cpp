@@ -1,5 +1,7 @@
 #include "runtime/calls/call_journal.hpp"
 
+#include "core/utf8.hpp"
+
 #include <algorithm>
 
 namespace quadrille::runtime {
@@ -72,10 +74,19 @@ void apply(CallRecord& call, CallEvent event, std::optional<std::string> answer)
 }
 
 NeedsSettlement::NeedsSettlement(const CallRecord& call, const std::string& why)
-    : Error(Disposition::park,
-            "the call " + call.key() + " of step " + call.step + " " + why +
-                "; check it at the provider, reverse it if necessary, and run `quadrille calls settle`"),
+    : DescribedError(Disposition::park,
+                     "the call " + call.key() + " of step " + call.step + " " + why +
+                         "; check it at the provider, reverse it if necessary, and run `quadrille calls settle`"),
       key(call.key()) {}
+
+Failure NeedsSettlement::as_failure(const std::string& step) const {
+  return {.kind = Failure::Kind::permanent,
+          .reason = to_text(what()),
+          .reason_class = reason_class(),
+          .step = step,
+          .awaited = key,
+          .needs_settlement = true};
+}
 
 void CallJournal::leave_out_answers(TimePoint now) {
   if (!calls.discarded) return;

@@ -83,9 +83,10 @@ inline constexpr std::chrono::days call_retention{7};
 inline constexpr std::chrono::days call_retention_without_end{400};
 
 /// Parks a step until an operator has settled a call.
-struct NeedsSettlement final : Error {
+struct NeedsSettlement final : DescribedError {
   /// `why` continues "the call KEY of step NAME".
   NeedsSettlement(const CallRecord& call, const std::string& why);
+  [[nodiscard]] Failure as_failure(const std::string& step) const override;
   std::string key;
 };
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/calls/outages.hpp"
+#include "runtime/common/outages.hpp"
 
 #include <exception>
 #include <functional>

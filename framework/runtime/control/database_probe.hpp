@@ -4,7 +4,7 @@
 #include "ports/outbox_source.hpp"
 #include "ports/store.hpp"
 #include "quadrille/control/v1/control.pb.h"
-#include "runtime/calls/outages.hpp"
+#include "runtime/common/outages.hpp"
 
 #include <chrono>
 #include <condition_variable>

@@ -2,7 +2,7 @@
 
 #include "ports/step_sql.hpp"
 #include "runtime/steps/failure.hpp"
-#include "runtime/steps/unit_of_work.hpp"
+#include "runtime/work/unit_of_work.hpp"
 
 #include <atomic>
 #include <functional>

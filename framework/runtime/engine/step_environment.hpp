@@ -7,8 +7,8 @@
 #include "runtime/engine/key_guard.hpp"
 #include "runtime/engine/uncounted_runs.hpp"
 #include "runtime/fencing/lease_keeper.hpp"
-#include "runtime/steps/event_handler.hpp"
 #include "runtime/waits/notice_waits.hpp"
+#include "runtime/work/event_handler.hpp"
 
 namespace quadrille::runtime {
 

@@ -169,7 +169,7 @@ void StepTransaction::admit(Job& job, JobRows& rows) {
   end_lost_calls(environment_.part, job, jobs_, rows);
   const auto* call = call_in_the_way(environment_.part, rows.calls, job.about.call_job, job.saga_id(),
                                      job.about.aggregates, job.about.steps, rows.now);
-  if (call != nullptr && may_be_overtaken(job)) fail(job, to_failure(AwaitsCall(*call, rows.now), job.step_name()));
+  if (call != nullptr && may_be_overtaken(job)) fail(job, AwaitsCall(*call, rows.now).as_failure(job.step_name()));
 }
 
 void StepTransaction::load(Job& job, Batch& batch) {

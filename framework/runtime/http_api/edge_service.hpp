@@ -9,7 +9,7 @@
 #include "runtime/webhooks/notice_intake.hpp"
 #include "runtime/common/places.hpp"
 #include "runtime/steps/part.hpp"
-#include "runtime/steps/unit_of_work.hpp"
+#include "runtime/work/unit_of_work.hpp"
 #include "telemetry/log.hpp"
 #include "telemetry/metrics.hpp"
 

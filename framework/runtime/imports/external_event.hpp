@@ -2,7 +2,7 @@
 
 #include "runtime/common/import_headers.hpp"
 #include "runtime/steps/part.hpp"
-#include "runtime/steps/unit_of_work.hpp"
+#include "runtime/work/unit_of_work.hpp"
 
 namespace quadrille::runtime {
 

@@ -2,8 +2,8 @@
 
 #include "contract/query_timeout.hpp"
 #include "core/envelope.hpp"
+#include "runtime/admission/step_admission.hpp"
 #include "runtime/common/import_headers.hpp"
-#include "runtime/steps/step_admission.hpp"
 
 #include <algorithm>
 

@@ -100,7 +100,7 @@ std::vector<JobPtr> WaitingRoom::withdraw_waiting_for_calls() {
   for (const auto& job : held)
     if (const auto* call = call_in_the_way(context.part, calls, job.id, job.log.saga, job.aggregates, job.steps, now);
         call != nullptr && std::ranges::count(calls, job.id, &CallRecord::job) == 0)
-      waits_[job.id] = to_failure(AwaitsCall(*call, now), *job.steps.begin());
+      waits_[job.id] = AwaitsCall(*call, now).as_failure(*job.steps.begin());
   auto jobs = engine_.withdraw_held_up(engine_.settings().tuning.backlog_after,
                                        [this](const Job& job) { return waits_.contains(job.about.id); });
   const auto own = std::ranges::stable_partition(jobs, [this](const JobPtr& job) { return &job->source != this; });

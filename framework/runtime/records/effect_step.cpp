@@ -1,7 +1,7 @@
 #include "runtime/records/effect_step.hpp"
 
 #include "contract/arming.hpp"
-#include "runtime/steps/step_runner.hpp"
+#include "runtime/runner/step_runner.hpp"
 
 namespace quadrille::runtime {
 namespace {

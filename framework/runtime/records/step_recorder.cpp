@@ -5,7 +5,7 @@
 #include "ports/history_store.hpp"
 #include "ports/reason.hpp"
 #include "quadrille/error.hpp"
-#include "runtime/steps/step_runner.hpp"
+#include "runtime/runner/step_runner.hpp"
 #include "runtime/steps/supervision.hpp"
 
 #include <algorithm>

@@ -1,7 +1,10 @@
 #pragma once
 
+#include "ports/store.hpp"
+#include "quadrille/control/v1/history.pb.h"
 #include "runtime/records/effect_step.hpp"
-#include "runtime/steps/unit_of_work.hpp"
+#include "runtime/steps/cause.hpp"
+#include "runtime/steps/tally.hpp"
 
 namespace quadrille::runtime {
 

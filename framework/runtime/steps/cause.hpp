@@ -32,4 +32,10 @@ struct Cause {
   std::optional<history::WaitState> ended_wait{};
 };
 
+/// What a step led to.
+struct StepResult {
+  std::string saga_id;
+  std::vector<std::string> recorded;  ///< ids of the events; empty when there was nothing new to say
+};
+
 }  // namespace quadrille::runtime

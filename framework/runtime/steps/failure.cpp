@@ -4,7 +4,6 @@
 #include "core/needs_other_version.hpp"
 #include "core/time_text.hpp"
 #include "core/utf8.hpp"
-#include "runtime/calls/call_journal.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -14,16 +13,12 @@
 
 namespace quadrille::runtime {
 
-Failure to_failure(const AwaitsCall& wait, const std::string& step) {
-  return {Failure::Kind::waiting, wait.what(), wait.reason_class(), step, nullptr, wait.delay, WaitsFor::call};
-}
-
 Failure current_failure(const std::string& step) {
   using Kind = Failure::Kind;
   try {
     throw;
-  } catch (const AwaitsCall& wait) {
-    return to_failure(wait, step);
+  } catch (const DescribedError& error) {
+    return error.as_failure(step);
   } catch (const RetryAfter& wait) {
     constexpr std::chrono::milliseconds shortest{100};
     const auto delay = std::max(wait.retry_after(), shortest);
@@ -33,13 +28,6 @@ Failure current_failure(const std::string& step) {
             .step = step,
             .delay = delay,
             .waits_for = WaitsFor::time};
-  } catch (const NeedsSettlement& error) {
-    return {.kind = Kind::permanent,
-            .reason = to_text(error.what()),
-            .reason_class = error.reason_class(),
-            .step = step,
-            .awaited = error.key,
-            .needs_settlement = true};
   } catch (const NeedsOtherVersion& error) {
     return {.kind = Kind::left,
             .reason = "waits for another version of this participant: " + to_text(error.what()),

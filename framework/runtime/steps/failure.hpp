@@ -43,8 +43,12 @@ struct Failure {
   [[nodiscard]] bool hopeless() const { return kind == Kind::permanent || kind == Kind::crashed; }
 };
 
-class AwaitsCall;
-[[nodiscard]] Failure to_failure(const AwaitsCall& wait, const std::string& step);
+/// An error of the runtime that knows what it means for a step's attempt.
+class DescribedError : public Error {
+ public:
+  using Error::Error;
+  [[nodiscard]] virtual Failure as_failure(const std::string& step) const = 0;
+};
 
 /// Describes the exception that is being handled, whatever its type.
 [[nodiscard]] Failure current_failure(const std::string& step);

@@ -5,7 +5,7 @@
 #include "core/stream_name.hpp"
 #include "history/rules.hpp"
 #include "quadrille/participant.hpp"
-#include "runtime/calls/outages.hpp"
+#include "runtime/common/outages.hpp"
 #include "runtime/steps/parameter_types.hpp"
 #include "telemetry/log.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "runtime/admission/step_admission.hpp"
 #include "runtime/calls/step_calls.hpp"
-#include "runtime/steps/step_admission.hpp"
 #include "runtime/waits/notice_verdict.hpp"
 
 #include <optional>

@@ -1,13 +1,13 @@
 #pragma once
 
 #include "quadrille/step.hpp"
+#include "runtime/admission/step_admission.hpp"
 #include "runtime/calls/step_calls.hpp"
 #include "runtime/steps/run_notes.hpp"
-#include "runtime/steps/step_admission.hpp"
 
 /// A step can leave its saga waiting for a result that comes later, such as a payment. This folder finds those waits,
 /// withdraws what a cancelled saga still waits for, and decides what a notice may still do. It runs within
-/// a step, and uses the folders `steps` and `calls`.
+/// a step, and uses the folders `steps`, `calls` and `admission`.
 namespace quadrille::runtime {
 
 /// Withdraws what a step waits for, within one run of another step. The step that ends the wait makes the first try,

@@ -3,7 +3,7 @@
 #include "orchestrated/checkout.hpp"
 #include "postgres/postgres_store.hpp"
 #include "quadrille/error.hpp"
-#include "runtime/steps/unit_of_work.hpp"
+#include "runtime/work/unit_of_work.hpp"
 #include "support/temporary_database.hpp"
 #include "support/test_seed.hpp"
 

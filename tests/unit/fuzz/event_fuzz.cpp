@@ -4,7 +4,7 @@
 #include "payment/payment_service.hpp"
 #include "quadrille/error.hpp"
 #include "replay/decode.hpp"
-#include "runtime/steps/event_handler.hpp"
+#include "runtime/work/event_handler.hpp"
 #include "unit/fuzz/message_text.hpp"
 #include "unit/fuzz/promise.hpp"
 #include "unit/fuzz/quiet.hpp"

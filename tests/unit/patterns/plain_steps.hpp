@@ -3,7 +3,7 @@
 #include "checker/load.hpp"
 #include "contract/fingerprint.hpp"
 #include "quadrille/orchestrator.hpp"
-#include "runtime/steps/step_runner.hpp"
+#include "runtime/runner/step_runner.hpp"
 
 #include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/dynamic_message.h>

@@ -1,10 +1,10 @@
 // How the events of a join are collected, and what its step receives.
-#include "runtime/steps/join.hpp"
+#include "runtime/work/join.hpp"
 
 #include "core/scope.hpp"
 #include "core/sha256.hpp"
 #include "memory/memory_store.hpp"
-#include "runtime/steps/event_handler.hpp"
+#include "runtime/work/event_handler.hpp"
 #include "support/patterns/basket/steps.hpp"
 #include "telemetry/log.hpp"
 

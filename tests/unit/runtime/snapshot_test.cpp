@@ -2,7 +2,7 @@
 // without, and a long stream is not read from its beginning each time.
 #include "memory/memory_store.hpp"
 #include "runtime/records/step_recorder.hpp"
-#include "runtime/steps/unit_of_work.hpp"
+#include "runtime/work/unit_of_work.hpp"
 #include "shop/payment/v1/payment.steps.hpp"
 
 #include <google/protobuf/struct.pb.h>

@@ -1,5 +1,5 @@
 // What a step may ask of the framework, and what it is told otherwise.
-#include "runtime/steps/step_context.hpp"
+#include "runtime/runner/step_context.hpp"
 
 #include "support/payment_bench.hpp"
 

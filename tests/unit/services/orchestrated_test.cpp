@@ -8,7 +8,7 @@
 #include "orchestrated/till.hpp"
 #include "quadrille/error.hpp"
 #include "quadrille/testing/choreography.hpp"
-#include "runtime/steps/unit_of_work.hpp"
+#include "runtime/work/unit_of_work.hpp"
 #include "testing/world.hpp"
 
 #include <gtest/gtest.h>

@@ -8,7 +8,7 @@
 #include "quadrille/testing/message.hpp"
 #include "rematch.steps.hpp"
 #include "runtime/calls/call_journal.hpp"
-#include "runtime/steps/unit_of_work.hpp"
+#include "runtime/work/unit_of_work.hpp"
 #include "steps.hpp"
 #include "testing/world.hpp"
 #include "voucher.steps.hpp"

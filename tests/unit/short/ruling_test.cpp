@@ -1,6 +1,6 @@
 #include "history/rules.hpp"
 #include "rematch.steps.hpp"
-#include "runtime/steps/step_runner.hpp"
+#include "runtime/runner/step_runner.hpp"
 
 #include <gtest/gtest.h>
 

@@ -9,9 +9,9 @@
 #include "replay/casefile/case_events.hpp"
 #include "replay/casefile/report_text.hpp"
 #include "replay/rerun/rerun.hpp"
-#include "runtime/steps/event_handler.hpp"
+#include "runtime/work/event_handler.hpp"
 #include "runtime/steps/part.hpp"
-#include "runtime/steps/unit_of_work.hpp"
+#include "runtime/work/unit_of_work.hpp"
 
 #include <gtest/gtest.h>
 

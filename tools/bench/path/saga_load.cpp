@@ -9,7 +9,7 @@
 #include "local_servers/embedded/probe.hpp"
 #include "postgres/replication/tailing_source.hpp"
 #include "runtime/outbox/polling_source.hpp"
-#include "runtime/steps/unit_of_work.hpp"
+#include "runtime/work/unit_of_work.hpp"
 
 #include <algorithm>
 #include <iostream>

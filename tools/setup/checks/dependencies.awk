@@ -43,7 +43,7 @@ function check(file, from,    line, number, parts, target, to, prefix) {
 
 function declare(name,    folders, i) {
   layer[name] = FNR
-  for (i = split(name, folders, "+"); i > 0; i--) module_at[folders[i]] = name
+  module_at[name] = name
 }
 
 NR == FNR { if ($0 !~ /^#/) for (i = 1; i <= NF; i++) declare($i); next }

@@ -4,7 +4,7 @@
 #include "ports/store.hpp"
 #include "quadrille/step.hpp"
 #include "runtime/steps/part.hpp"
-#include "runtime/steps/step_runner.hpp"
+#include "runtime/runner/step_runner.hpp"
 #include "runtime/steps/timer_plan.hpp"
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-#include "runtime/steps/side_rows.hpp"
+#include "runtime/work/side_rows.hpp"
 
 #include "runtime/exports/exports.hpp"
 

@@ -1,4 +1,4 @@
-#include "runtime/steps/event_handler.hpp"
+#include "runtime/work/event_handler.hpp"
 
 #include "contract/declared.hpp"
 #include "core/key.hpp"

@@ -1,4 +1,4 @@
-#include "runtime/calls/outages.hpp"
+#include "runtime/common/outages.hpp"
 
 #include "ports/store.hpp"
 

@@ -1,9 +1,9 @@
 #pragma once
 
 #include "quadrille/step.hpp"
+#include "runtime/admission/step_admission.hpp"
 #include "runtime/calls/step_calls.hpp"
-#include "runtime/steps/run_changes.hpp"
-#include "runtime/steps/step_admission.hpp"
+#include "runtime/runner/run_changes.hpp"
 #include "runtime/waits/notice_run.hpp"
 #include "runtime/waits/withdrawals.hpp"
 

@@ -1,4 +1,4 @@
-#include "runtime/steps/step_context.hpp"
+#include "runtime/runner/step_context.hpp"
 
 #include "core/sql_shape.hpp"
 #include "core/utf8.hpp"

@@ -5,8 +5,8 @@
 #include "runtime/steps/cause.hpp"
 #include "runtime/steps/folded.hpp"
 #include "runtime/steps/part.hpp"
-#include "runtime/steps/side_rows.hpp"
-#include "runtime/steps/step_context.hpp"
+#include "runtime/work/side_rows.hpp"
+#include "runtime/runner/step_context.hpp"
 #include "runtime/steps/step_database.hpp"
 #include "runtime/steps/tally.hpp"
 #include "runtime/steps/timer_plan.hpp"
@@ -26,12 +26,6 @@ namespace quadrille::runtime {
 struct Limits {
   std::size_t max_message_bytes = 1 << 20;
   std::uint32_t max_hops = 64;
-};
-
-/// What a step led to.
-struct StepResult {
-  std::string saga_id;
-  std::vector<std::string> recorded;  ///< ids of the events; empty when there was nothing new to say
 };
 
 /// What the steps of one unit returned, for another unit to record.

@@ -1,4 +1,4 @@
-#include "runtime/steps/step_admission.hpp"
+#include "runtime/admission/step_admission.hpp"
 
 #include "core/key.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "core/event.hpp"
 #include "runtime/steps/part.hpp"
-#include "runtime/steps/unit_of_work.hpp"
+#include "runtime/work/unit_of_work.hpp"
 #include "telemetry/log.hpp"
 
 #include <atomic>

@@ -1,4 +1,4 @@
-#include "runtime/steps/hop_count.hpp"
+#include "runtime/work/hop_count.hpp"
 
 #include "contract/identity.hpp"
 #include "quadrille/error.hpp"

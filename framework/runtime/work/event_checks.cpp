@@ -1,4 +1,4 @@
-#include "runtime/steps/event_checks.hpp"
+#include "runtime/work/event_checks.hpp"
 
 #include "core/envelope.hpp"
 

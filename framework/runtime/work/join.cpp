@@ -1,4 +1,4 @@
-#include "runtime/steps/join.hpp"
+#include "runtime/work/join.hpp"
 
 #include "core/scope.hpp"
 #include "core/sha256.hpp"

@@ -1,4 +1,4 @@
-#include "runtime/steps/step_runner.hpp"
+#include "runtime/runner/step_runner.hpp"
 
 #include "contract/declared.hpp"
 #include "contract/identity.hpp"

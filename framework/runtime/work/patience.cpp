@@ -1,4 +1,4 @@
-#include "runtime/steps/patience.hpp"
+#include "runtime/work/patience.hpp"
 
 #include "contract/orchestration.hpp"
 #include "core/envelope.hpp"

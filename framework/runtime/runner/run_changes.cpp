@@ -1,4 +1,4 @@
-#include "runtime/steps/run_changes.hpp"
+#include "runtime/runner/run_changes.hpp"
 
 #include "core/sql_shape.hpp"
 #include "core/utf8.hpp"
