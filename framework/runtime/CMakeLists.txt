@@ -65,6 +65,7 @@ quadrille_library(runtime
     engine/job_rows.cpp
     engine/key_guard.cpp
     engine/lost_calls.cpp
+    engine/optimistic_commit.cpp
     engine/pending_retry.cpp
     engine/read_guard.cpp
     engine/scheduler.cpp

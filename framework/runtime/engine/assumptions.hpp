@@ -1,7 +1,7 @@
 #pragma once
 
 #include "ports/pipeline.hpp"
-#include "runtime/engine/job.hpp"
+#include "runtime/engine/key_guard.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -33,6 +33,26 @@ class Assumptions {
 
   const Tuning& tuning_;
   std::atomic<Instant> paused_until_{};
+};
+
+/// Assumes that the keys of a batch are free, and have no attempts but those of its jobs.
+class AssumedKeys final : public BatchOpening {
+ public:
+  AssumedKeys(KeyLocks& locks, Pipeline& pipeline, std::span<const JobPtr> jobs, const std::string& owner)
+      : BatchOpening(locks), pipeline_(pipeline) {
+    for (const auto& job : jobs)
+      if (job->attempt.exists())
+        for (auto& [key, attempt] : attempts_of(*job, owner)) assumed_.attempts[key] = std::move(attempt);
+  }
+
+  [[nodiscard]] KeyLocks::State lock(std::span<const std::string> keys) override {
+    pipeline_.assume_locked(keys, assumed_.attempts);
+    return std::move(assumed_);
+  }
+
+ private:
+  Pipeline& pipeline_;
+  KeyLocks::State assumed_;
 };
 
 }  // namespace quadrille::runtime

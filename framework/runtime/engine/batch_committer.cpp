@@ -2,6 +2,7 @@
 
 #include "core/backoff.hpp"
 #include "runtime/engine/failed_attempt.hpp"
+#include "runtime/engine/optimistic_commit.hpp"
 #include "runtime/records/step_spans.hpp"
 
 #include <algorithm>
@@ -46,7 +47,12 @@ BatchCommitter::Result BatchCommitter::in_shared_transaction(std::vector<JobPtr>
     StepTransaction batch(environment_, jobs, nullptr);
     try {
       const auto transaction = context_.store.begin();
-      auto result = batch.run(*transaction, workers, may_assume ? transaction->pipeline() : nullptr);
+      auto* pipeline = may_assume ? transaction->pipeline() : nullptr;
+      auto& locks = transaction->key_locks();
+      const auto opening = pipeline == nullptr
+                               ? std::make_unique<BatchOpening>(locks)
+                               : std::make_unique<AssumedKeys>(locks, *pipeline, jobs, context_.leases.owner());
+      auto result = batch.run(*transaction, *opening, workers, pipeline);
       if (result.outdated.empty()) return result;
     } catch (const WrongAssumption&) {
       assumptions_.note_wrong(began);
@@ -67,7 +73,12 @@ BatchCommitter::Result BatchCommitter::in_own_transaction(const JobPtr& job, Ste
   Result result;
   try {
     const auto transaction = std::move(own.transaction);
-    result = batch.run(*transaction, workers, nullptr);
+    auto& locks = transaction->key_locks();
+    // A stored copy of the job's message has to be read after all.
+    const auto opening = own.is_optimistic && !job->has_copy
+                             ? std::make_unique<OptimisticCommit>(locks, *job, context_.leases.owner())
+                             : std::make_unique<BatchOpening>(locks);
+    result = batch.run(*transaction, *opening, workers, nullptr);
   } catch (const VersionConflict&) {
     note_version_conflict(jobs);
   } catch (const std::exception&) {

@@ -15,7 +15,7 @@ std::vector<Value> listed(const std::set<Value>& values) {
 
 }  // namespace
 
-JobRows BatchReader::read(std::span<const JobPtr> jobs, CommitInvariants& invariants) {
+JobRows BatchReader::read(BatchOpening& opening, std::span<const JobPtr> jobs, CommitInvariants& invariants) {
   Needs needs;
   for (const auto& job : jobs) {
     add_lease(*job, needs.leases);
@@ -24,11 +24,12 @@ JobRows BatchReader::read(std::span<const JobPtr> jobs, CommitInvariants& invari
     else
       add_needs(*job, needs);
   }
-  auto start = ask(needs);
+  auto start = ask(opening, needs);
   if (!start.leases_held) throw Error(Disposition::retry, "the lease of a partition has moved to another instance");
   if (!needs.claiming_keys.empty())
     fault_point(FaultPoint::claimed, [&](const auto& key) { return std::ranges::count(needs.claiming_keys, key) > 0; });
   invariants.note_held(needs.leases);
+  if (!opening.has_read_rows()) assumed_claims_ = needs.rows.claims;
   new_events_ = std::move(start.histories);
   return rows_from(std::move(start), needs.rows);
 }
@@ -58,7 +59,7 @@ void BatchReader::note_basis(const Job& job) {
     for (const auto& [stream, version] : decision->based_on) versions_.emplace(stream, version);
 }
 
-BatchStart BatchReader::ask(const Needs& needs) {
+BatchStart BatchReader::ask(BatchOpening& opening, const Needs& needs) {
   std::unique_lock cache(environment_.cache_mutex);
   auto aggregates = unit_.recall(needs.aggregates, environment_.cache);
   cache.unlock();
@@ -74,10 +75,10 @@ BatchStart BatchReader::ask(const Needs& needs) {
   std::vector<StreamRest> whole_streams;
   whole_streams.reserve(rows.whole_streams.size());
   for (const auto& stream : rows.whole_streams) whole_streams.push_back({stream});
-  return transaction_.start_batch({needs.leases, environment_.leases.owner(), part.name(), rows.claims, streams,
-                                   aggregates, part.snapshot_shape(), environment_.handler.heard_types(),
-                                   needs.call_keys, rows.commands, rows.timers, rows.requests, pending, whole_streams,
-                                   notice_queue(part.name()), notice_streams, notice_aggregates});
+  return opening.read(transaction_, {needs.leases, environment_.leases.owner(), part.name(), rows.claims, streams,
+                                     aggregates, part.snapshot_shape(), environment_.handler.heard_types(),
+                                     needs.call_keys, rows.commands, rows.timers, rows.requests, pending, whole_streams,
+                                     notice_queue(part.name()), notice_streams, notice_aggregates});
 }
 
 JobRows BatchReader::rows_from(BatchStart start, const RowRequest& request) {
@@ -96,15 +97,6 @@ JobRows BatchReader::rows_from(BatchStart start, const RowRequest& request) {
   for (const auto& stream : request.whole_streams) rows.first_pages[stream] = std::move(start.first_pages[stream]);
   rows.oldest_notices = std::move(start.oldest_notices);
   rows.notices_in_line = std::move(start.notices_in_line);
-  return rows;
-}
-
-JobRows BatchReader::assume(const JobPtr& job) {
-  BatchStart start;
-  start.applied = job->attempt.admitted_at().value_or(JobAttempt::Versions());
-  start.calls = job->calls.records;
-  auto rows = rows_from(std::move(start), {});
-  assume_claimed(std::span(&job, 1), rows);
   return rows;
 }
 

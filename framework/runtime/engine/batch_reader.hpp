@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/engine/batch_opening.hpp"
 #include "runtime/engine/commit_invariants.hpp"
 #include "runtime/engine/step_environment.hpp"
 
@@ -14,9 +15,7 @@ class BatchReader {
 
   /// Claims the messages that are to be recorded. Cancels a job whose lease has expired, and throws Error(retry) if
   /// another instance has taken a lease. The leases stay locked until the transaction ends.
-  [[nodiscard]] JobRows read(std::span<const JobPtr> jobs, CommitInvariants& invariants);
-  /// What read() would find for a job as long as it has its attempt; see JobAttempt::admitted_at(). Reads nothing.
-  [[nodiscard]] JobRows assume(const JobPtr& job);
+  [[nodiscard]] JobRows read(BatchOpening& opening, std::span<const JobPtr> jobs, CommitInvariants& invariants);
   /// Prepares the recording of jobs whose rows were read before they decided. Their claims are left to the commit,
   /// which fails if one is taken.
   void assume_claimed(std::span<const JobPtr> decided, JobRows& rows);
@@ -41,7 +40,7 @@ class BatchReader {
   void add_lease(Job& job, std::vector<Lease>& leases) const;
   void add_needs(Job& job, Needs& needs);
   void note_basis(const Job& job);
-  [[nodiscard]] BatchStart ask(const Needs& needs);
+  [[nodiscard]] BatchStart ask(BatchOpening& opening, const Needs& needs);
   [[nodiscard]] JobRows rows_from(BatchStart start, const RowRequest& request);
 
   StepEnvironment& environment_;

@@ -172,6 +172,7 @@ class Job {
   JobAttempt attempt;
   LoadedAggregates loaded;
   LockHints lock_hints;
+  std::optional<std::map<StreamName, std::uint64_t>> optimistic_versions;  ///< belongs to OptimisticCommit
   JobCalls calls;  ///< before a run: as stored; after it: with its results
   /// Its message has been stored as pending while it ran. Its commit has to find and remove that copy.
   std::atomic<bool> has_copy = false;

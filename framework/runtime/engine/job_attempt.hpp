@@ -1,10 +1,7 @@
 #pragma once
 
-#include "core/stream_name.hpp"
 #include "runtime/engine/crash_count.hpp"
 
-#include <map>
-#include <optional>
 #include <string>
 
 namespace quadrille::runtime {
@@ -44,13 +41,6 @@ class JobAttempt {
   }
   void unblock() { is_blocked_ = false; }
 
-  /// The applied versions of its streams when the attempt began. They are known only if nothing that Job::admit() reads
-  /// can change while the attempt exists, so that the commit need not read it again.
-  using Versions = std::map<StreamName, std::uint64_t>;
-  [[nodiscard]] const std::optional<Versions>& admitted_at() const { return admitted_at_; }
-  void vouch_for_admission(Versions versions) { admitted_at_ = std::move(versions); }
-  void forget_admission() { admitted_at_.reset(); }
-
  private:
   bool exists_ = false;
   bool was_interrupted_ = false;
@@ -58,7 +48,6 @@ class JobAttempt {
   bool is_blocked_ = false;
   std::string blocked_by_;
   CrashCount crashes_;
-  std::optional<Versions> admitted_at_;
 };
 
 }  // namespace quadrille::runtime

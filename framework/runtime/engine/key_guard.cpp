@@ -53,32 +53,20 @@ bool Orphans::grace_is_over(const KeyLocks::Attempt& attempt, Instant now) {
   return false;
 }
 
-KeyGuard::KeyGuard(KeyLocks& locks, Orphans& orphans, std::span<const JobPtr> jobs, std::string owner,
-                   std::uint32_t max_crashes, KeyShortcut shortcut)
-    : locks_(locks),
-      orphans_(orphans),
-      owner_(std::move(owner)),
-      max_crashes_(max_crashes),
-      trusts_attempts_(shortcut.trusts_attempts) {
-  if (trusts_attempts_) {
-    for (const auto& job : jobs) assume_attempt(*job);
-    return;
-  }
+std::map<std::string, KeyLocks::Attempt> attempts_of(const Job& job, const std::string& owner) {
+  std::map<std::string, KeyLocks::Attempt> attempts;
+  for (const auto& name : lock_names(job))
+    attempts[name] = {.key = name, .job = job.about.id, .owner = owner, .starts = 1, .owner_is_alive = true};
+  return attempts;
+}
+
+KeyGuard::KeyGuard(BatchOpening& opening, Orphans& orphans, std::span<const JobPtr> jobs, std::string owner,
+                   std::uint32_t max_crashes)
+    : opening_(opening), orphans_(orphans), owner_(std::move(owner)), max_crashes_(max_crashes) {
   std::vector<std::string> keys;
   for (const auto& job : jobs)
     for (auto& name : attempt_names(*job)) keys.push_back(std::move(name));
-  if (shortcut.pipeline == nullptr) {
-    found_ = locks.lock(keys);
-    return;
-  }
-  for (const auto& job : jobs)
-    if (job->attempt.exists()) assume_attempt(*job);
-  shortcut.pipeline->assume_locked(keys, found_.attempts);
-}
-
-void KeyGuard::assume_attempt(const Job& job) {
-  for (const auto& name : lock_names(job))
-    found_.attempts[name] = {.key = name, .job = job.about.id, .owner = owner_, .starts = 1, .owner_is_alive = true};
+  found_ = opening.lock(keys);
 }
 
 const KeyLocks::Attempt* KeyGuard::find(const std::string& key) const {
@@ -203,21 +191,18 @@ void KeyGuard::share_blame_for_crashes() {
     if (attempt.owner_is_alive || is_reservation(attempt)) continue;
     if (attempt.blame != KeyLocks::Blame::unknown || crashed.contains(attempt.owner)) continue;
     crashed.insert(attempt.owner);
-    locks_.share_blame(attempt.owner);
+    opening_.locks().share_blame(attempt.owner);
   }
 }
 
 void KeyGuard::write() {
   share_blame_for_crashes();
-  if (trusts_attempts_)
-    locks_.end_or_fail(ended_);
-  else if (!ended_.empty())
-    locks_.end(ended_);
+  opening_.end_attempts(ended_);
   // A statement cannot write one key twice. The later job's row counts.
   std::set<std::string> written;
   std::ranges::reverse(begun_);
   std::erase_if(begun_, [&](const auto& attempt) { return !written.insert(attempt.key).second; });
-  if (!begun_.empty()) locks_.begin(begun_);
+  if (!begun_.empty()) opening_.locks().begin(begun_);
 }
 
 }  // namespace quadrille::runtime

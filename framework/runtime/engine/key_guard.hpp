@@ -1,6 +1,6 @@
 #pragma once
 
-#include "ports/pipeline.hpp"
+#include "runtime/engine/batch_opening.hpp"
 #include "runtime/engine/job.hpp"
 
 #include <mutex>
@@ -23,20 +23,15 @@ class Orphans {
 /// The attempt of code that runs without one on its keys, as after its timeout. It holds up only its own job.
 [[nodiscard]] KeyLocks::Attempt counting_attempt(const Job& job, const std::string& owner);
 
-/// How a transaction may save the round trip that locks its keys and reads their attempts. At most one is set.
-struct KeyShortcut {
-  /// Nothing is read, and the commit fails unless the jobs still have their attempts.
-  bool trusts_attempts = false;
-  /// The transaction assumes that its keys are free, and have no attempts but those of its jobs.
-  Pipeline* pipeline = nullptr;
-};
+/// The rows of the job's attempt, by key, as they are stored while no other instance has taken them over.
+[[nodiscard]] std::map<std::string, KeyLocks::Attempt> attempts_of(const Job& job, const std::string& owner);
 
 /// Decides within one transaction which jobs may work on their keys, and maintains their attempts.
 class KeyGuard {
  public:
   /// Locks the keys of the jobs. `max_crashes` limits CrashCount::own.
-  KeyGuard(KeyLocks& locks, Orphans& orphans, std::span<const JobPtr> jobs, std::string owner,
-           std::uint32_t max_crashes, KeyShortcut shortcut = {});
+  KeyGuard(BatchOpening& opening, Orphans& orphans, std::span<const JobPtr> jobs, std::string owner,
+           std::uint32_t max_crashes);
 
   /// If false, the job's attempt and retries tell the scheduler what happens next.
   [[nodiscard]] bool admit(Job& job, const Clock& clock);
@@ -47,7 +42,6 @@ class KeyGuard {
   void write();
 
  private:
-  void assume_attempt(const Job& job);
   /// Null if the key has no attempt row.
   [[nodiscard]] const KeyLocks::Attempt* find(const std::string& key) const;
   [[nodiscard]] bool owns_attempts_of(const Job& job) const;
@@ -62,11 +56,10 @@ class KeyGuard {
   /// A process that has ended without naming a cause is counted against all jobs that it was running.
   void share_blame_for_crashes();
 
-  KeyLocks& locks_;
+  BatchOpening& opening_;
   Orphans& orphans_;
   const std::string owner_;
   const std::uint32_t max_crashes_;
-  const bool trusts_attempts_;
   KeyLocks::State found_;
   std::vector<KeyLocks::Attempt> begun_;
   std::vector<KeyLocks::Attempt> ended_;

@@ -4,6 +4,7 @@
 #include "core/key.hpp"
 #include "core/utf8.hpp"
 #include "quadrille/step.hpp"
+#include "runtime/engine/optimistic_commit.hpp"
 
 namespace quadrille::runtime {
 namespace {
@@ -29,8 +30,7 @@ StepSession::StepSession(StepEnvironment& environment, const Job& job, Terms ter
       attempt_seen_at_(job.loaded.read_at()),
       // With a concurrency of 1, the next run must see this one's writes, so they cannot wait for a batch.
       may_defer_(job.retries.mode() != Mode::direct && !terms_.habits.is_serial),
-      // The attempt keeps the job's admission true, so the commit need not read it again.
-      is_optimistic_(job.retries.mode() != Mode::direct && job.attempt.admitted_at().has_value()),
+      is_optimistic_(OptimisticCommit::is_possible(job)),
       is_slow_(terms_.habits.is_slow),
       lock_timeout_(job.retries.lock_timeout(environment.tuning)),
       resources_(

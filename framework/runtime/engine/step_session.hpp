@@ -22,8 +22,7 @@ class StepSession final : public StepDatabase {
     Places::Place place;
     std::shared_ptr<void> for_calls;
     std::unique_ptr<Transaction> transaction;
-    /// The commit relies on the attempt and sends everything at once. If anything fails, the step runs again.
-    bool is_optimistic = false;
+    bool is_optimistic = false;  ///< it may end with an OptimisticCommit
     bool is_contained = true;    ///< SqlEffects::is_contained, of all its statements
     bool has_open_step = false;  ///< Transaction::end_step_sql() is left to the commit
   };

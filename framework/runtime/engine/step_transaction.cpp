@@ -3,6 +3,7 @@
 #include "core/busy.hpp"
 #include "runtime/engine/failed_attempt.hpp"
 #include "runtime/engine/lost_calls.hpp"
+#include "runtime/engine/optimistic_commit.hpp"
 #include "runtime/engine/step_profiles.hpp"
 #include "runtime/exports/exports.hpp"
 #include "runtime/records/step_recorder.hpp"
@@ -27,26 +28,21 @@ bool leaves_call_results(const Job& job) {
   return job.result.is_refused() && job.attempt.exists() && !is_command;
 }
 
-/// An operator or the job's earlier calls may change the rows of a retry during its attempt.
-bool is_first_try(const Job& job, const JobRows& rows) {
-  return !job.about.isolate && std::ranges::count(rows.calls, job.about.call_job, &CallRecord::job) == 0;
-}
-
 }  // namespace
 
-StepTransaction::Result StepTransaction::run(Transaction& transaction, const Workers& workers, Pipeline* pipeline) {
+StepTransaction::Result StepTransaction::run(Transaction& transaction, BatchOpening& opening, const Workers& workers,
+                                             Pipeline* pipeline) {
   if (own_ != nullptr && own_->has_open_step) transaction.end_step_sql_last(own_->is_contained);
-  KeyGuard keys(transaction.key_locks(), environment_.orphans, jobs_, environment_.leases.owner(),
-                environment_.max_crashes, {.trusts_attempts = is_optimistic_, .pipeline = pipeline});
+  KeyGuard keys(opening, environment_.orphans, jobs_, environment_.leases.owner(), environment_.max_crashes);
   select(keys);
   if (jobs_.empty()) return {};
 
   const auto now = environment_.clock.now();
   UnitOfWork unit(environment_.part, transaction, environment_.limits, now);
   BatchReader reader(environment_, transaction, unit, now);
-  auto rows = is_optimistic_ ? reader.assume(jobs_.front()) : reader.read(jobs_, invariants_);
+  auto rows = reader.read(opening, jobs_, invariants_);
   DeferredChanges deferred(environment_, transaction, jobs_);
-  Batch batch{keys, unit, reader, rows, deferred};
+  Batch batch{opening, keys, unit, reader, rows, deferred};
   try {
     work_and_commit(batch, workers, pipeline);
   } catch (const StaleBalance&) {  // the batch is rolled back, and locks its resources next time
@@ -178,17 +174,12 @@ void StepTransaction::load(Job& job, Batch& batch) {
   if (const auto& advances = job.about.advances)
     batch.rows.versions.assume_applied(advances->stream, advances->version);
   batch.reader.load_aggregates(job);
-  job.attempt.forget_admission();
+  OptimisticCommit::note_load(job, batch.rows);
   if (job.stage() == Stage::attempting) begin_attempt(job, batch);
 }
 
 void StepTransaction::begin_attempt(Job& job, Batch& batch) {
   auto& rows = batch.rows;
-  if (is_first_try(job, rows)) {
-    JobAttempt::Versions applied;
-    if (const auto& advances = job.about.advances) applied[advances->stream] = rows.versions.applied(advances->stream);
-    job.attempt.vouch_for_admission(std::move(applied));
-  }
   job.prepare_calls(rows.now);
   if (job.about.is_retried_by_operator) rows.transaction.calls().put(dismiss_refused(job.calls.records, rows.now));
   batch.keys.begin_attempt(job, rows.now, timeout_of(job, environment_.step_limits));
@@ -279,13 +270,13 @@ bool StepTransaction::write_decision(const JobPtr& job, const Decided& decided, 
     return true;
   } catch (const std::exception&) {
     reached_commit_ = true;
-    blame_for_write(*job, decided.decision);
+    blame_for_write(*job, decided.decision, batch);
     return false;
   }
 }
 
-void StepTransaction::blame_for_write(Job& job, const Decision& decision) {
-  const bool rests_on_predictions = is_optimistic_ || job.result.has_deferred_changes();
+void StepTransaction::blame_for_write(Job& job, const Decision& decision, const Batch& batch) {
+  const bool rests_on_predictions = !batch.opening.has_read_rows() || job.result.has_deferred_changes();
   if (rests_on_predictions) return job.run_again(Rerun::commit_failed);
   auto failure = current_failure(job.step_name());
   failure.run = failed_run(decision.tally, failure.step, job.shown(failure.reason));

@@ -2,6 +2,7 @@
 
 #include "runtime/engine/batch_reader.hpp"
 #include "runtime/engine/deferred_changes.hpp"
+#include "runtime/engine/key_guard.hpp"
 #include "runtime/engine/step_run.hpp"
 
 namespace quadrille::runtime {
@@ -25,13 +26,14 @@ class StepTransaction {
   using Workers = std::function<std::set<JobPtr>(std::vector<std::vector<JobPtr>> chains)>;
   /// Moves the jobs that have succeeded to the stage `running` or `done`. Throws what the store throws.
   /// Jobs that need no attempt can be loaded and recorded by the same transaction. `pipeline` may be null.
-  [[nodiscard]] Result run(Transaction& transaction, const Workers& workers, Pipeline* pipeline);
+  [[nodiscard]] Result run(Transaction& transaction, BatchOpening& opening, const Workers& workers, Pipeline* pipeline);
   /// False if run() threw before it sent what the jobs have decided, so that none of them can be the cause.
   [[nodiscard]] bool reached_commit() const { return reached_commit_; }
 
  private:
   /// What the steps of run() share.
   struct Batch {
+    const BatchOpening& opening;
     KeyGuard& keys;
     UnitOfWork& unit;
     BatchReader& reader;
@@ -61,7 +63,7 @@ class StepTransaction {
   [[nodiscard]] static bool is_current(Job& job, const Decision& decision, Batch& batch);
   [[nodiscard]] bool write_decision(const JobPtr& job, const Decided& decided, Batch& batch);
   /// Called while the exception of a decision's write is handled.
-  void blame_for_write(Job& job, const Decision& decision);
+  void blame_for_write(Job& job, const Decision& decision, const Batch& batch);
   void record_failed_attempt(const Job& job, Failure& failure, JobRows& rows) const;
   void fail(Job& job, Failure failure) const;
 
@@ -74,8 +76,6 @@ class StepTransaction {
   StepEnvironment& environment_;
   std::vector<JobPtr>& jobs_;
   const StepSession::OwnTransaction* const own_;
-  /// See OwnTransaction::is_optimistic. A stored copy of the job's message has to be read after all.
-  const bool is_optimistic_ = own_ != nullptr && own_->is_optimistic && !jobs_.front()->has_copy;
   std::set<DecisionMark> adopted_;
   std::vector<SagaRecords::Correlation> correlations_;
   std::map<StreamName, std::string> opened_waits_;  ///< see NoticeWaits::add_opened()

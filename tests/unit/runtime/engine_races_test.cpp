@@ -1,5 +1,6 @@
 #include "core/cancelled_timer.hpp"
 #include "runtime/engine/key_guard.hpp"
+#include "runtime/engine/optimistic_commit.hpp"
 #include "runtime/pending/pending_job.hpp"
 #include "runtime/timers/timer_job.hpp"
 #include "unit/runtime/race_bench.hpp"
@@ -85,7 +86,8 @@ TEST_F(KeyRaces, AKeyThatAnotherTransactionHasLockedIsLeftAlone) {
     void end(std::span<const Attempt>) override {}
   } locks;
   const runtime::JobPtr blocked = job();
-  EXPECT_FALSE(runtime::KeyGuard(locks, orphans_, std::span(&blocked, 1), "me", 5).admit(*blocked, clock_));
+  runtime::BatchOpening opening(locks);
+  EXPECT_FALSE(runtime::KeyGuard(opening, orphans_, std::span(&blocked, 1), "me", 5).admit(*blocked, clock_));
 }
 
 TEST_F(KeyRaces, ABatchCommitsNoStepWhoseKeyWasTakenOver) {
@@ -101,7 +103,8 @@ TEST_F(KeyRaces, AnOwnTransactionFailsIfItsKeyWasTakenOver) {
   const runtime::JobPtr late = job();
   late->attempt.begin();
   const auto transaction = store_.begin();
-  runtime::KeyGuard guard(transaction->key_locks(), orphans_, std::span(&late, 1), "me", 5, {.trusts_attempts = true});
+  runtime::OptimisticCommit opening(transaction->key_locks(), *late, "me");
+  runtime::KeyGuard guard(opening, orphans_, std::span(&late, 1), "me", 5);
   ASSERT_TRUE(guard.admit(*late, clock_));
   guard.end_attempt(*late, clock_.now());
   EXPECT_THROW(guard.write(), Error);

@@ -392,7 +392,8 @@ TEST(KeyGuard, RestartDelayOutlastsProcessesAndNothingOvertakesIt) {
   const auto admit = [&](int id, std::chrono::seconds after) {
     clock.set(clock.now() + after);
     const auto job = job_of(id, "a", "Charge");
-    const bool admitted = KeyGuard(locks, *orphans, std::span(&job, 1), "alive", 5).admit(*job, clock);
+    BatchOpening opening(locks);
+    const bool admitted = KeyGuard(opening, *orphans, std::span(&job, 1), "alive", 5).admit(*job, clock);
     return std::pair(admitted, job->retries.not_before());
   };
   EXPECT_EQ(admit(0, 0s).second, restart);
@@ -428,7 +429,8 @@ TEST(KeyGuard, AdmitsAJobAndEndsTheRowOnItsKeyByWhoseThatIs) {
     locks.attempt = found;
     Orphans orphans;
     const testing::VirtualClock clock;
-    KeyGuard guard(locks, orphans, std::span(&job, 1), "me", 5);
+    BatchOpening opening(locks);
+    KeyGuard guard(opening, orphans, std::span(&job, 1), "me", 5);
     const bool is_admitted = guard.admit(*job, clock);
     if (is_admitted) guard.end_attempt(*job, clock.now());
     guard.write();

@@ -1,0 +1,36 @@
+#include "runtime/engine/optimistic_commit.hpp"
+
+#include "runtime/engine/key_guard.hpp"
+
+#include <algorithm>
+
+namespace quadrille::runtime {
+
+void OptimisticCommit::note_load(Job& job, const JobRows& rows) {
+  job.optimistic_versions.reset();
+  if (job.stage() != Stage::attempting) return;
+  // An operator or the job's earlier calls may change the rows of a retry during its attempt.
+  if (job.about.isolate || std::ranges::count(rows.calls, job.about.call_job, &CallRecord::job) > 0) return;
+  auto& versions = job.optimistic_versions.emplace();
+  if (const auto& advances = job.about.advances) versions[advances->stream] = rows.versions.applied(advances->stream);
+}
+
+bool OptimisticCommit::is_possible(const Job& job) {
+  return job.optimistic_versions && job.retries.mode() != Mode::direct;
+}
+
+KeyLocks::State OptimisticCommit::lock(std::span<const std::string> /*keys*/) {
+  KeyLocks::State state;
+  state.attempts = attempts_of(job_, owner_);
+  return state;
+}
+
+BatchStart OptimisticCommit::read(Transaction& /*transaction*/, const BatchStart::Question& question) {
+  BatchStart start{.leases_held = true};  // the attempt fences the job instead
+  start.claimed.assign(question.keys.size(), true);
+  if (job_.optimistic_versions) start.applied = *job_.optimistic_versions;
+  start.calls = job_.calls.records;
+  return start;
+}
+
+}  // namespace quadrille::runtime
