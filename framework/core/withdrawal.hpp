@@ -7,7 +7,7 @@ namespace quadrille {
 
 inline constexpr std::string_view withdrawal_suffix = ":withdraw";
 
-/// The name under which the withdrawal of a waiting step is retried. Timers, calls and step records store it.
+/// The name under which the withdrawal of a waiting step is retried. Calls and step records store it.
 [[nodiscard]] inline std::string withdrawal_of(const std::string& step) {
   return step + std::string(withdrawal_suffix);
 }

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "core/cancelled_timer.hpp"
 #include "memory/tables.hpp"
 
 #include <algorithm>
@@ -11,47 +10,33 @@ class MemoryDeadlines final : public Deadlines {
  public:
   explicit MemoryDeadlines(Tables& tables) : tables_(tables) {}
   void arm(std::span<const Deadline> deadlines) override {
-    for (auto deadline : deadlines) {
-      deadline.attempts = 0;  // only put_off() counts them
-      tables_.deadlines.change().try_emplace(deadline.id, deadline);
-    }
+    for (const auto& deadline : deadlines) tables_.deadlines.change().try_emplace(deadline.id, deadline);
   }
-  bool put_off(const Deadline& deadline) override {
-    auto& deadlines = tables_.deadlines.change();
-    const auto row = deadlines.find(deadline.id);
-    if (row == deadlines.end() || row->second.attempts >= deadline.attempts) return false;
-    row->second.due_at = deadline.due_at;
-    row->second.attempts = deadline.attempts;
-    return true;
-  }
-  [[nodiscard]] std::vector<Deadline> take_due(TimePoint now, std::size_t limit, std::span<const std::string> steps,
-                                               TimePoint from) override {
+  [[nodiscard]] std::vector<Deadline> take_due(TimePoint now, std::size_t limit,
+                                               std::span<const std::string> steps) override {
     std::vector<Deadline> due;
     for (const auto& [id, deadline] : *tables_.deadlines) {
       if (deadline.due_at > now) continue;
-      const bool is_wanted = deadline.due_at >= from && std::ranges::count(steps, deadline.step) > 0;
-      if (steps.empty() || is_wanted) due.push_back(deadline);
+      if (steps.empty() || std::ranges::count(steps, deadline.step) > 0) due.push_back(deadline);
     }
     std::ranges::stable_sort(due, {}, &Deadline::due_at);
     if (due.size() > limit) due.resize(limit);
     return due;
   }
-  [[nodiscard]] std::vector<Deadline> find(std::span<const std::string> ids) override {
-    std::vector<Deadline> found;
-    for (const auto& id : ids)
-      if (const auto row = tables_.deadlines->find(id); row != tables_.deadlines->end()) found.push_back(row->second);
-    return found;
-  }
   void remove(std::string_view id) override { tables_.deadlines.change().erase(std::string(id)); }
 
   void change(std::span<const TimerChange> changes) override {
     for (const auto& one : changes) {
-      for (auto& [id, timer] : tables_.deadlines.change()) {
-        if (one.due_at || timer.attempts == 0 || !one.matches(timer)) continue;
-        timer.step.insert(0, cancelled_timer_prefix);
-        timer.due_at = {};
-      }
       one.apply_to_all(tables_.deadlines.change());
+      if (tables_.waiting->empty()) continue;
+      for (auto& [name, row] : tables_.waiting.change()) {
+        const bool is_cancelled = row.waits_for == WaitsFor::removal && !row.moved_to;
+        if (row.kind != PendingKind::timer || is_cancelled || !one.matches(timer_in(row))) continue;
+        row.waits_for = WaitsFor::removal;
+        row.state = Waiting::retry;
+        row.due_at = {};
+        row.moved_to = one.due_at;
+      }
     }
   }
   [[nodiscard]] std::vector<Deadline> armed(std::string_view saga_id, std::size_t limit) override {
@@ -62,20 +47,24 @@ class MemoryDeadlines final : public Deadlines {
     if (found.size() > limit) found.resize(limit);
     return found;
   }
-  std::vector<Deadline> hurry(std::string_view saga_id, std::string_view step, TimePoint now,
-                              std::uint32_t attempts) override {
+  std::vector<Deadline> hurry(std::string_view saga_id, std::string_view step, TimePoint now) override {
     std::vector<Deadline> found;
     for (auto& [id, deadline] : tables_.deadlines.change()) {
-      if (deadline.saga_id != saga_id || deadline.step != step || deadline.attempts < attempts) continue;
+      if (deadline.saga_id != saga_id || deadline.step != step) continue;
       deadline.due_at = std::min(deadline.due_at, now);
       found.push_back(deadline);
     }
     return found;
   }
   [[nodiscard]] Backlog backlog(std::uint64_t most) override {
-    Backlog backlog{std::min<std::uint64_t>(most, tables_.deadlines->size()), {}};
-    for (const auto& [id, deadline] : *tables_.deadlines)
-      backlog.oldest = std::min(backlog.oldest.value_or(deadline.due_at), deadline.due_at);
+    Backlog backlog;
+    const auto count = [&](TimePoint due_at) {
+      backlog.entries = std::min(most, backlog.entries + 1);
+      backlog.oldest = std::min(backlog.oldest.value_or(due_at), due_at);
+    };
+    for (const auto& [id, deadline] : *tables_.deadlines) count(deadline.due_at);
+    for (const auto& [name, row] : *tables_.waiting)
+      if (name.first == timer_queue && row.state != Waiting::parked) count(row.due_at);
     return backlog;
   }
 

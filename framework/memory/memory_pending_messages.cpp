@@ -33,6 +33,7 @@ WaitingMessage in_place_of(const WaitingMessage& stored, WaitingMessage message)
   message.left_type = stored.left_type;
   message.kind = stored.kind;
   message.item = stored.item;
+  message.moved_to = stored.moved_to;
   message.message.subject = stored.message.subject;
   return message;
 }

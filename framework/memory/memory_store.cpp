@@ -274,8 +274,8 @@ CallRecord MemoryStore::start_call(const CallStart& start) {
   if (copy == nullptr) return Store::start_call(start);
   const auto write = [&](Tables& tables) {
     MemoryCalls calls(tables, clock_.now());
-    MemoryDeadlines deadlines(tables);
-    return start.write(calls, deadlines);
+    MemoryPendingMessages pending(tables);
+    return start.write(calls, pending);
   };
   write(*tables_);
   return write(*copy);

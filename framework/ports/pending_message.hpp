@@ -6,6 +6,7 @@
 #include "quadrille/error.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace quadrille {
@@ -21,13 +22,16 @@ enum class Waiting {
 /// Stored by name.
 enum class PendingKind : std::uint8_t {
   event,
-  item,       ///< an event of a fan-out, which runs beside the other items
-  aside,      ///< an event that waits for a call, and lets the events of other sagas pass
-  follower,   ///< an event that shares its saga or aggregate with an earlier one of the last two kinds
-  import,     ///< a message of an external service
-  notice,     ///< a webhook
-  copy,       ///< of an event, for an external service
-  rejection,  ///< reports that the broker rejects an event of the outbox
+  item,        ///< an event of a fan-out, which runs beside the other items
+  aside,       ///< an event that waits for a call, and lets the events of other sagas pass
+  follower,    ///< an event that shares its saga or aggregate with an earlier one of the last two kinds
+  import,      ///< a message of an external service
+  notice,      ///< a webhook
+  copy,        ///< of an event, for an external service
+  rejection,   ///< reports that the broker rejects an event of the outbox
+  timer,       ///< that has fallen due
+  withdrawal,  ///< of what a step waits for, after its first try has failed
+  command,     ///< that has begun a call, and has to run to its outcome even if its client does not send it again
 };
 
 /// Stored by name.
@@ -43,6 +47,7 @@ enum class WaitsFor : std::uint8_t {
   newer_version,  ///< only a newer version of the participant has a step for it
   other_version,  ///< this version has tried it, and cannot read something
   crash_fix,      ///< it has ended the process repeatedly
+  removal,        ///< a timer that a step has cancelled or moved; it does not run
 };
 
 struct FanOutItem {
@@ -90,9 +95,14 @@ struct WaitingMessage {
   std::string aggregate{};  ///< index_key() of the key of its only aggregate; empty if that is not known
   FanOutItem item{};
   WaitsFor waits_for = WaitsFor::turn;
-  std::string awaited{};          ///< the provider's name, or the key of the call that has stopped its step
-  bool needs_settlement = false;  ///< its step has failed with a call that an operator can settle
+  std::string awaited{};                ///< the provider's name, or the key of the call that has stopped its step
+  bool needs_settlement = false;        ///< its step has failed with a call that an operator can settle
+  std::optional<TimePoint> moved_to{};  ///< with WaitsFor::removal; only Deadlines::change() writes it
 
+  /// The clock starts it, and it has no content; see ports/pending_timer.hpp.
+  [[nodiscard]] bool is_timed() const {
+    return kind == PendingKind::timer || kind == PendingKind::withdrawal || kind == PendingKind::command;
+  }
   /// It runs in the queue of its aggregate instead of that of its stream.
   [[nodiscard]] bool has_own_queue() const {
     return kind == PendingKind::item || kind == PendingKind::aside || kind == PendingKind::follower;

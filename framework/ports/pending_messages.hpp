@@ -24,6 +24,8 @@ class PendingMessages {
       std::string_view consumer, std::span<const StreamName> streams, std::span<const std::string> reacts = {}) = 0;
   /// Adds, or replaces by message id.
   virtual void put_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) = 0;
+  /// Adds those whose ids are not stored yet.
+  virtual void add_waiting(std::string_view consumer, std::span<const WaitingMessage> messages);
   /// What a poll does not want.
   struct Skipped {
     std::span<const std::string> steps;

@@ -48,6 +48,11 @@ void KeyLocks::end_or_fail(std::span<const Attempt> attempts) {
   end(attempts);
 }
 
+void PendingMessages::add_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) {
+  for (const auto& message : messages)
+    if (!find_waiting(consumer, message.message_id)) put_waiting(consumer, std::span(&message, 1));
+}
+
 std::vector<WaitingMessage> PendingMessages::notices_in_line(std::string_view consumer,
                                                              std::span<const std::string> aggregates,
                                                              std::size_t limit) {
@@ -103,7 +108,6 @@ BatchStart Transaction::start_batch(const BatchStart::Question& question) {
   start.waiting = pending().waiting_streams(question.consumer, question.heard, question.reacts);
   start.histories = events().load_page(question.aggregates, question.shape);
   start.calls = calls().of_jobs(question.keys_of_calls, question.commands);
-  start.timers = deadlines().find(question.timers);
   start.responses = idempotency().find(question.requests);
   for (const auto& name : question.pending) start.pending[name] = pending().find_waiting(name.first, name.second);
   start.first_pages = events().load_page(question.whole_streams, {});
@@ -124,15 +128,15 @@ DeferredFaults Transaction::send_deferred(std::span<const DeferredStatement* con
 
 SqlEffects Store::inspect(std::string_view /*statement*/, bool /*may_connect*/) { return {}; }
 
-CallRecord CallStart::write(Calls& calls, Deadlines& deadlines) const {
+CallRecord CallStart::write(Calls& calls, PendingMessages& pending) const {
   calls.put(earlier);
-  if (timer) deadlines.arm(std::span(&*timer, 1));
+  if (retry) pending.add_waiting(timer_queue, std::span(&*retry, 1));
   return calls.start(record, reopens);
 }
 
 CallRecord Store::start_call(const CallStart& start) {
   const auto transaction = begin();
-  auto stored = start.write(transaction->calls(), transaction->deadlines());
+  auto stored = start.write(transaction->calls(), transaction->pending());
   transaction->commit();
   return stored;
 }

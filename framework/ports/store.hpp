@@ -17,7 +17,7 @@
 #include "ports/pending_messages.hpp"
 #include "ports/quantities.hpp"
 #include "ports/saga_records.hpp"
-#include "ports/timers.hpp"
+#include "ports/pending_timer.hpp"
 #include "quadrille/error.hpp"
 
 #include <chrono>
@@ -55,7 +55,6 @@ struct BatchStart {
     std::span<const std::string> reacts{};   ///< to which types of events this version does
     std::span<const std::string> keys_of_calls{};
     std::span<const std::string> commands{};
-    std::span<const std::string> timers{};  ///< to lock
     std::span<const IdempotencyKeys::Name> requests{};
     std::span<const PendingName> pending{};       ///< to lock, in this order
     std::span<const StreamRest> whole_streams{};  ///< to load without snapshots
@@ -72,7 +71,6 @@ struct BatchStart {
   std::map<StreamName, std::uint64_t> waiting{};  ///< of the streams heard
   std::map<StreamName, History> histories{};
   std::vector<CallRecord> calls{};  ///< Calls::of_jobs()
-  std::vector<Deadline> timers{};
   IdempotencyKeys::Entries responses{};
   std::map<PendingName, std::optional<WaitingMessage>> pending{};
   std::map<StreamName, History> first_pages{};  ///< of the whole streams
@@ -85,10 +83,10 @@ struct CallStart {
   CallRecord record;
   bool reopens = false;               ///< see Calls::start()
   std::vector<CallRecord> earlier{};  ///< the results of the step's calls so far
-  std::optional<Deadline> timer{};    ///< resumes a command that its client does not send again
+  std::optional<WaitingMessage> retry{};  ///< resumes a command that its client does not send again
 
   /// Returns what Calls::start() returns.
-  CallRecord write(Calls& calls, Deadlines& deadlines) const;
+  CallRecord write(Calls& calls, PendingMessages& pending) const;
 };
 
 // ports/step_sql.hpp

@@ -16,7 +16,6 @@ BatchStart start_batch(Session& session, const BatchStart::Question& question) {
   const bool asks_calls = !question.keys_of_calls.empty() || !question.commands.empty();
   if (!question.aggregates.empty()) commands.push_back(ask_histories(question.aggregates, question.shape));
   if (asks_calls) commands.push_back(ask_calls(question.keys_of_calls, question.commands));
-  if (!question.timers.empty()) commands.push_back(ask_deadlines(question.timers));
   if (!question.requests.empty()) commands.push_back(ask_responses(question.requests));
   if (!question.pending.empty()) commands.push_back(ask_pending(question.pending));
   if (!question.whole_streams.empty()) commands.push_back(ask_histories(question.whole_streams, {}));
@@ -36,7 +35,6 @@ BatchStart start_batch(Session& session, const BatchStart::Question& question) {
   }
   if (!question.aggregates.empty()) start.histories = read_histories(*answer++);
   if (asks_calls) start.calls = read_calls(*answer++);
-  if (!question.timers.empty()) start.timers = to_deadlines(*answer++);
   if (!question.requests.empty()) start.responses = to_responses(*answer++);
   if (!question.pending.empty()) start.pending = to_pending(*answer++, question.pending);
   if (!question.whole_streams.empty()) start.first_pages = read_histories(*answer++);

@@ -30,8 +30,6 @@ namespace quadrille::postgres {
 [[nodiscard]] Command ask_calls(std::span<const std::string> aggregates, std::span<const std::string> commands);
 [[nodiscard]] std::vector<CallRecord> read_calls(const Rows& rows);
 
-[[nodiscard]] Command ask_deadlines(std::span<const std::string> ids);
-[[nodiscard]] std::vector<Deadline> to_deadlines(const Rows& rows);
 
 [[nodiscard]] Command ask_responses(std::span<const IdempotencyKeys::Name> names);
 [[nodiscard]] IdempotencyKeys::Entries to_responses(const Rows& rows);

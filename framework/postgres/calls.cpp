@@ -2,6 +2,7 @@
 
 #include "postgres/batch_start.hpp"
 #include "postgres/coordination.hpp"
+#include "postgres/pending_messages.hpp"
 #include "postgres/stored_states.hpp"
 
 #include <algorithm>
@@ -86,6 +87,7 @@ constexpr Statement read_unknown_calls{
     " AND thrown > 0) OR (" CALL_HAS_ANSWER
     " AND NOT EXISTS (SELECT FROM "
     "quadrille.waiting WHERE consumer = (SELECT participant FROM quadrille.identity) AND message_id = job OFFSET 0) "
+    "AND NOT EXISTS (SELECT FROM quadrille.waiting WHERE consumer = '/timers' AND message_id = job OFFSET 0) "
     "AND NOT EXISTS (SELECT FROM quadrille.deadlines AS d WHERE d.id = CASE WHEN job ~ "
     "'^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN job::uuid END OFFSET 0))))) ORDER BY sequence LIMIT $2::bigint",
     Statement::Effect::reads};
@@ -282,19 +284,19 @@ void CallStarter::commit(std::span<Request* const> group) {
   std::vector<CallRecord> records;
   std::vector<CallRecord> earlier;
   std::vector<std::string> reopened;
-  std::vector<Deadline> timers;
+  std::vector<WaitingMessage> retries;
   for (const auto* request : group) {
     const auto& start = request->start;
     records.push_back(start.record);
     earlier.insert(earlier.end(), start.earlier.begin(), start.earlier.end());
     if (start.reopens) reopened.push_back(full_name(start.record));
-    if (start.timer) timers.push_back(*start.timer);
+    if (start.retry) retries.push_back(*start.retry);
   }
   const std::scoped_lock lock(connection_mutex_);
   const auto kept = kept_.lock();
   auto session = kept && *kept ? std::move(*kept) : std::make_unique<Session>(pool_);
   PostgresCalls(*session).put(earlier);
-  if (!timers.empty()) PostgresDeadlines(*session).arm(timers);
+  if (!retries.empty()) PostgresPendingMessages(*session).add_waiting(timer_queue, retries);
   auto starts = queue_starts(*session, records, reopened);
   auto stored =
       read_calls(kept ? session->run_and_chain(std::move(starts)) : session->run_and_commit(std::move(starts)));

@@ -13,15 +13,11 @@ class PostgresDeadlines final : public Deadlines {
   explicit PostgresDeadlines(Session& session, TimePoint next_due = {}) : session_(session), next_due_(next_due) {}
   [[nodiscard]] TimePoint earliest_written() const { return earliest_written_; }
   void arm(std::span<const Deadline> deadlines) override;
-  bool put_off(const Deadline& deadline) override;
-  [[nodiscard]] std::vector<Deadline> take_due(TimePoint now, std::size_t limit, std::span<const std::string> steps,
-                                               TimePoint from) override;
-  [[nodiscard]] std::vector<Deadline> find(std::span<const std::string> ids) override;
+  [[nodiscard]] std::vector<Deadline> take_due(TimePoint now, std::size_t limit, std::span<const std::string> steps) override;
   void remove(std::string_view id) override;
   void change(std::span<const TimerChange> changes) override;
   [[nodiscard]] std::vector<Deadline> armed(std::string_view saga_id, std::size_t limit) override;
-  std::vector<Deadline> hurry(std::string_view saga_id, std::string_view step, TimePoint now,
-                              std::uint32_t attempts) override;
+  std::vector<Deadline> hurry(std::string_view saga_id, std::string_view step, TimePoint now) override;
   [[nodiscard]] Backlog backlog(std::uint64_t most) override;
 
  private:

@@ -1,7 +1,7 @@
-#include "core/cancelled_timer.hpp"
+#include "core/key.hpp"
 #include "postgres/array_text.hpp"
-#include "postgres/batch_start.hpp"
 #include "postgres/coordination.hpp"
+#include "postgres/stored_states.hpp"
 
 #include <algorithm>
 #include <array>
@@ -18,13 +18,8 @@ constexpr Statement arm_deadlines{
     "$8::bigint[]) "
     "AS g (id, step, key, saga_id, causation_id, hops, traceparent, due) ON CONFLICT DO NOTHING"};
 
-constexpr Statement put_deadline_off{
-    "postpone a deadline",
-    "UPDATE quadrille.deadlines SET due_at = to_timestamp($2::bigint / 1000000.0), "
-    "attempts = $3::integer WHERE id = $1::uuid AND attempts < $3::integer RETURNING id"};
-
 #define DEADLINE_COLUMNS \
-  "id, step, key, saga_id, causation_id, hops, traceparent, (extract(epoch FROM due_at) * 1000000)::bigint, attempts "
+  "id, step, key, saga_id, causation_id, hops, traceparent, (extract(epoch FROM due_at) * 1000000)::bigint "
 
 constexpr Statement take_deadlines{"take due deadlines",
                                    "SELECT " DEADLINE_COLUMNS
@@ -38,11 +33,7 @@ constexpr Statement take_deadlines_of{
     "FROM quadrille.deadlines WHERE step = s.name AND due_at <= to_timestamp($1::bigint / 1000000.0) "
     "AND due_at >= CASE WHEN $4::bigint > 0 THEN to_timestamp($4::bigint / 1000000.0) ELSE '-infinity' END "
     "ORDER BY quadrille.deadlines.due_at LIMIT $2::bigint FOR UPDATE SKIP LOCKED) AS d (id, step, key, saga_id, "
-    "causation_id, hops, traceparent, due, attempts) ORDER BY d.due LIMIT $2::bigint"};
-
-constexpr Statement lock_deadlines{"lock deadlines",
-                                   "SELECT " DEADLINE_COLUMNS
-                                   "FROM quadrille.deadlines WHERE id = ANY ($1::uuid[]) ORDER BY id FOR UPDATE"};
+    "causation_id, hops, traceparent, due) ORDER BY d.due LIMIT $2::bigint"};
 
 constexpr Statement remove_deadline{"remove a deadline", "DELETE FROM quadrille.deadlines WHERE id = $1::uuid"};
 
@@ -52,16 +43,20 @@ constexpr Statement remove_deadline{"remove a deadline", "DELETE FROM quadrille.
   "item) "                                                                                                          \
   "CROSS JOIN LATERAL (SELECT * FROM quadrille.deadlines d WHERE d.key = g.key OFFSET 0) AS d "                     \
   "WHERE d.step = g.step AND g.saga IN ('', d.saga_id) AND strpos(d.traceparent, g.item) > 0))"
-constexpr Statement cancel_timers{
-    "cancel timers",
-    "WITH gone AS (DELETE FROM quadrille.deadlines WHERE " MATCHING_TIMERS
-    " RETURNING *) "
-    "INSERT INTO quadrille.deadlines (id, step, key, saga_id, causation_id, hops, traceparent, due_at, attempts) "
-    "SELECT id, $5::text || step, key, saga_id, causation_id, hops, traceparent, 'epoch', attempts FROM gone WHERE "
-    "attempts > 0"};
+constexpr Statement cancel_timers{"cancel timers", "DELETE FROM quadrille.deadlines WHERE " MATCHING_TIMERS};
 constexpr Statement move_timers{
     "move timers",
     "UPDATE quadrille.deadlines SET due_at = to_timestamp($5::bigint / 1000000.0) WHERE " MATCHING_TIMERS};
+// This follows one of those two, with a snapshot of its own, and so finds a timer that has become pending meanwhile.
+constexpr Statement end_pending_timers{"cancel or move timers that are due", R"(
+  UPDATE quadrille.waiting SET waits_for = 'removal', state = )" STATE_RETRY R"(, due_at = 'epoch',
+    moved_to = to_timestamp(nullif($5::text, '')::bigint / 1000000.0)
+  WHERE consumer = '/timers' AND message_id = ANY (ARRAY(
+    SELECT w.message_id FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) AS g (step, aggregate, saga, item)
+    CROSS JOIN LATERAL (SELECT * FROM quadrille.waiting w
+      WHERE (w.kind = 'timer') IS TRUE AND w.aggregate COLLATE "C" = g.aggregate OFFSET 0) AS w
+    WHERE w.step = g.step AND g.saga IN ('', w.saga_id) AND position(convert_to(g.item, 'UTF8') IN w.headers) > 0
+      AND (w.waits_for <> 'removal' OR w.moved_to IS NOT NULL))))"};
 // An order or a condition that another index serves would let the planner read all of that index.
 constexpr Statement find_armed{"find deadlines of a saga", "SELECT " DEADLINE_COLUMNS
                                                            "FROM quadrille.deadlines WHERE saga_id = $1 "
@@ -70,27 +65,25 @@ constexpr Statement find_armed{"find deadlines of a saga", "SELECT " DEADLINE_CO
 constexpr Statement hurry_deadlines{
     "bring deadlines forward",
     "UPDATE quadrille.deadlines SET due_at = least(due_at, to_timestamp($3::bigint / 1000000.0)) "
-    "WHERE saga_id = $1 AND (step = $2) IS TRUE AND attempts >= $4::integer RETURNING " DEADLINE_COLUMNS};
+    "WHERE saga_id = $1 AND (step = $2) IS TRUE RETURNING " DEADLINE_COLUMNS};
 
-constexpr Statement measure_due{
-    "read the deadline statistics",
-    "SELECT (SELECT count(*) FROM (SELECT FROM quadrille.deadlines LIMIT $1::bigint) AS d), "
-    "(extract(epoch FROM (SELECT min(due_at) FROM quadrille.deadlines)) * 1000000)::bigint"};
-
-}  // namespace
+constexpr Statement measure_due{"read the deadline statistics", R"(
+  WITH timers AS NOT MATERIALIZED (
+    SELECT due_at FROM quadrille.deadlines
+    UNION ALL SELECT due_at FROM quadrille.waiting WHERE consumer = '/timers' AND state <> )" STATE_PARKED R"()
+  SELECT (SELECT count(*) FROM (SELECT FROM timers LIMIT $1::bigint) AS t),
+    (extract(epoch FROM least((SELECT min(due_at) FROM quadrille.deadlines),
+      (SELECT min(due_at) FROM quadrille.waiting WHERE consumer = '/timers' AND state <> )" STATE_PARKED R"())) * 1000000)::bigint)"};
 
 std::vector<Deadline> to_deadlines(const Rows& rows) {
   std::vector<Deadline> deadlines;
   for (std::size_t i = 0; i < rows.size(); ++i)
     deadlines.push_back({rows.text(i, 0), rows.text(i, 1), rows.text(i, 2), rows.text(i, 3), rows.text(i, 4),
-                         static_cast<std::uint32_t>(rows.count(i, 5)), rows.text(i, 6), rows.time(i, 7),
-                         static_cast<std::uint32_t>(rows.count(i, 8))});
+                         static_cast<std::uint32_t>(rows.count(i, 5)), rows.text(i, 6), rows.time(i, 7)});
   return deadlines;
 }
 
-Command ask_deadlines(std::span<const std::string> ids) {
-  return {.statement = &lock_deadlines, .parameters = {array_of(ids)}};
-}
+}  // namespace
 
 void PostgresDeadlines::arm(std::span<const Deadline> deadlines) {
   std::array<BinaryArray, 8> columns;
@@ -108,23 +101,13 @@ void PostgresDeadlines::arm(std::span<const Deadline> deadlines) {
   session_.later(arm_deadlines, {columns.begin(), columns.end()});
 }
 
-bool PostgresDeadlines::put_off(const Deadline& deadline) {
-  earliest_written_ = std::min(earliest_written_, deadline.due_at);
-  return !session_.run(put_deadline_off, {deadline.id, micros(deadline.due_at), std::to_string(deadline.attempts)})
-              .empty();
-}
-
 std::vector<Deadline> PostgresDeadlines::take_due(TimePoint now, std::size_t limit,
-                                                  std::span<const std::string> steps, TimePoint from) {
+                                                  std::span<const std::string> steps) {
   if (steps.empty()) return to_deadlines(session_.run(take_deadlines, {micros(now), std::to_string(limit)}));
   constexpr std::chrono::milliseconds rounding{1};
-  const auto first = std::max(from + rounding, std::min({now, next_due_, earliest_written_})) - rounding;
+  const auto first = std::max(TimePoint{} + rounding, std::min({now, next_due_, earliest_written_})) - rounding;
   return to_deadlines(
       session_.run(take_deadlines_of, {micros(now), std::to_string(limit), array_of(steps), micros(first)}));
-}
-
-std::vector<Deadline> PostgresDeadlines::find(std::span<const std::string> ids) {
-  return to_deadlines(session_.run(ask_deadlines(ids)));
 }
 
 void PostgresDeadlines::remove(std::string_view id) { session_.later(remove_deadline, {std::string(id)}); }
@@ -134,15 +117,18 @@ void PostgresDeadlines::change(std::span<const TimerChange> changes) {
     const auto due_at = next->due_at;
     if (due_at) earliest_written_ = std::min(earliest_written_, *due_at);
     std::array<BinaryArray, 4> columns;
+    BinaryArray aggregates;
     for (; next != changes.end() && next->due_at == due_at; ++next) {
       columns[0].add(next->step);
       columns[1].add(next->key);
+      aggregates.add(index_key(next->key));
       columns[2].add(next->saga_id);
       columns[3].add(next->item);
     }
     ParameterList parameters(columns.begin(), columns.end());
-    parameters.emplace_back(due_at ? micros(*due_at) : std::string(cancelled_timer_prefix));
+    if (due_at) parameters.emplace_back(micros(*due_at));
     session_.later(due_at ? move_timers : cancel_timers, std::move(parameters));
+    session_.later(end_pending_timers, {columns[0], aggregates, columns[2], columns[3], due_at ? micros(*due_at) : ""});
   }
 }
 
@@ -150,11 +136,10 @@ std::vector<Deadline> PostgresDeadlines::armed(std::string_view saga_id, std::si
   return to_deadlines(session_.run(find_armed, {std::string(saga_id), std::to_string(limit)}));
 }
 
-std::vector<Deadline> PostgresDeadlines::hurry(std::string_view saga_id, std::string_view step, TimePoint now,
-                                               std::uint32_t attempts) {
+std::vector<Deadline> PostgresDeadlines::hurry(std::string_view saga_id, std::string_view step, TimePoint now) {
   earliest_written_ = std::min(earliest_written_, now);
   return to_deadlines(
-      session_.run(hurry_deadlines, {std::string(saga_id), std::string(step), micros(now), std::to_string(attempts)}));
+      session_.run(hurry_deadlines, {std::string(saga_id), std::string(step), micros(now)}));
 }
 
 Deadlines::Backlog PostgresDeadlines::backlog(std::uint64_t most) {

@@ -12,6 +12,7 @@ class PostgresPendingMessages final : public PendingMessages {
                                                                     std::span<const StreamName> streams,
                                                                     std::span<const std::string> reacts) override;
   void put_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) override;
+  void add_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) override;
   [[nodiscard]] std::vector<WaitingMessage> take_due(std::string_view consumer, TimePoint now, std::size_t limit,
                                                      std::span<const std::string> reacts,
                                                      const Skipped& skipped) override;

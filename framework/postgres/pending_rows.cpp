@@ -9,9 +9,10 @@ namespace quadrille::postgres {
 namespace {
 
 // In the order of their enums. A name of a later release is read as the first one.
-constexpr std::array kind_names{"event", "item", "aside", "follower", "import", "notice", "copy", "rejection"};
-constexpr std::array wait_names{"retry",    "turn", "gap",           "catch_up",      "call",     "time",
-                                "provider", "saga", "newer_version", "other_version", "crash_fix"};
+constexpr std::array kind_names{"event", "item",      "aside", "follower",   "import", "notice",
+                                "copy",  "rejection", "timer", "withdrawal", "command"};
+constexpr std::array wait_names{"retry",    "turn", "gap",           "catch_up",      "call",      "time",
+                                "provider", "saga", "newer_version", "other_version", "crash_fix", "removal"};
 
 std::size_t index_of_name(std::span<const char* const> names, std::string_view name) {
   const auto found = std::find(names.begin(), names.end(), name);
@@ -23,9 +24,10 @@ constexpr const char* select_pending = R"(
     CASE left_type WHEN '' THEN key ELSE left_key END, CASE left_type WHEN '' THEN version ELSE left_version END,
     state, reason, attempts, (extract(epoch FROM due_at) * 1000000)::bigint, reason_class, step, stuck,
     (extract(epoch FROM first_failed_at) * 1000000)::bigint, sequence, left_type,
-    kind, saga_id, aggregate, fan_out, item_number, waits_for, awaited, needs_settlement, subject, headers, )";
+    kind, saga_id, aggregate, fan_out, item_number, waits_for, awaited, needs_settlement,
+    (extract(epoch FROM moved_to) * 1000000)::bigint, subject, headers, )";
 
-// A duplicate of a stuck message that the inbox has forgotten must not take its place.
+// With IfStored::replace, a duplicate of a stuck message that the inbox has forgotten must not take its place.
 constexpr Statement put_pending{"store pending messages", R"(
   INSERT INTO quadrille.waiting AS w (consumer, due_at, first_failed_at,
     message_id, category, key, version, left_category, left_key, left_version, left_type, state, reason, attempts,
@@ -48,7 +50,7 @@ constexpr Statement put_pending{"store pending messages", R"(
     headers = excluded.headers, payload = excluded.payload, saga_id = excluded.saga_id, aggregate = excluded.aggregate,
     waits_for = excluded.waits_for, awaited = excluded.awaited, needs_settlement = excluded.needs_settlement,
     version = CASE WHEN w.kind = 'notice' AND excluded.stuck THEN excluded.version ELSE w.version END
-  WHERE excluded.stuck OR NOT w.stuck)"};
+  WHERE $30::boolean AND (excluded.stuck OR NOT w.stuck))"};
 
 /// Names and values one after the other, each ended by NUL, which no header can hold.
 std::string headers_to_bytes(const std::map<std::string, std::string>& headers) {
@@ -82,15 +84,16 @@ WaitingMessage pending_in(const Rows& rows, std::size_t row) {
           .first_failed_at = rows.time(row, 12),
           .sequence = rows.count(row, 13),
           .left_type = rows.text(row, 14),
-          .message = {from_bytea(rows.view(row, 23)), headers_from_bytes(from_bytea(rows.view(row, 24))),
-                      from_bytea(rows.view(row, 25))},
+          .message = {from_bytea(rows.view(row, 24)), headers_from_bytes(from_bytea(rows.view(row, 25))),
+                      from_bytea(rows.view(row, 26))},
           .kind = to_kind(rows.view(row, 15)),
           .saga_id = rows.text(row, 16),
           .aggregate = rows.text(row, 17),
           .item = {rows.text(row, 18), static_cast<std::uint32_t>(rows.count(row, 19))},
           .waits_for = static_cast<WaitsFor>(index_of_name(wait_names, rows.view(row, 20))),
           .awaited = rows.text(row, 21),
-          .needs_settlement = rows.truth(row, 22)};
+          .needs_settlement = rows.truth(row, 22),
+          .moved_to = rows.is_null(row, 23) ? std::nullopt : std::optional(rows.time(row, 23))};
 }
 
 std::string with_pending_columns(const std::string& query, PendingQuery::Payloads payloads) {
@@ -124,7 +127,8 @@ std::map<PendingName, std::optional<WaitingMessage>> to_pending(const Rows& rows
   return found;
 }
 
-void store_pending(Session& session, std::string_view consumer, std::span<const WaitingMessage> messages) {
+void store_pending(Session& session, std::string_view consumer, std::span<const WaitingMessage> messages,
+                   IfStored if_stored) {
   std::array<ArrayText, 28> columns;
   for (const auto& message : messages) {
     std::size_t next = 0;
@@ -148,6 +152,7 @@ void store_pending(Session& session, std::string_view consumer, std::span<const 
   }
   ParameterList parameters{std::string(consumer)};
   append_to(parameters, columns);
+  parameters.emplace_back(if_stored == IfStored::replace ? "true" : "false");
   session.later(put_pending, std::move(parameters));
 }
 

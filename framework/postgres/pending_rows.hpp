@@ -26,7 +26,9 @@ class PendingQuery {
 [[nodiscard]] std::vector<WaitingMessage> to_pending(const Rows& rows);
 [[nodiscard]] std::map<PendingName, std::optional<WaitingMessage>> to_pending(const Rows& rows,
                                                                               std::span<const PendingName> names);
-void store_pending(Session& session, std::string_view consumer, std::span<const WaitingMessage> messages);
+enum class IfStored : std::uint8_t { replace, keep };
+void store_pending(Session& session, std::string_view consumer, std::span<const WaitingMessage> messages,
+                   IfStored if_stored);
 
 [[nodiscard]] std::string stored_name(PendingKind kind);
 [[nodiscard]] std::string stored_name(WaitsFor waits_for);

@@ -226,12 +226,16 @@ std::map<StreamName, std::uint64_t> PostgresPendingMessages::waiting_streams(std
 }
 
 void PostgresPendingMessages::put_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) {
-  store_pending(session_, consumer, messages);
+  store_pending(session_, consumer, messages, IfStored::replace);
   std::map<StreamName, std::uint64_t> last_items;
   for (const auto& message : messages)
     if (message.has_own_queue()) last_items[message.stream] = std::max(last_items[message.stream], message.version);
   for (const auto& [stream, version] : last_items)
     session_.later(wake_after_item, {std::string(consumer), stream.category, stream.key, std::to_string(version)});
+}
+
+void PostgresPendingMessages::add_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) {
+  store_pending(session_, consumer, messages, IfStored::keep);
 }
 
 std::vector<WaitingMessage> PostgresPendingMessages::take_due(std::string_view consumer, TimePoint now,

@@ -73,7 +73,6 @@ quadrille_library(runtime
     engine/step_run.cpp
     engine/step_session.cpp
     engine/step_transaction.cpp
-    engine/timer_retry.cpp
     engine/uncounted_runs.cpp
     exports/exporter.cpp
     exports/exports.cpp
@@ -122,6 +121,7 @@ quadrille_library(runtime
     steps/supervision.cpp
     steps/tally.cpp
     steps/timer_plan.cpp
+    timers/due_timers.cpp
     timers/sweeper.cpp
     timers/timer_job.cpp
     timers/timer_rule.cpp

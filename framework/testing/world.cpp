@@ -193,7 +193,8 @@ bool World::has_work(const Instance& instance, Loop loop) {
              actor.store.has_waiting_due(runtime::notice_queue(actor.role.part.name())) ||
              broker_.has_delivery_for(actor.role.part.name() + "-");
     case Loop::sweeper:
-      return actor.store.next_timer().value_or(TimePoint::max()) <= clock_.now() || is_catching_up(instance);
+      return actor.store.next_timer().value_or(TimePoint::max()) <= clock_.now() ||
+             actor.store.has_waiting_due(timer_queue) || is_catching_up(instance);
     case Loop::relay:
       return settings_.relays && (actor.store.unpublished() > 0 ||
                                   actor.store.has_waiting_due(runtime::export_queue(actor.role.part.name())));

@@ -59,7 +59,7 @@ class ReleasedCatering : public ReleasedSystem {
   /// Both may have made a call without a record. The timer stays suspended until its wait is ended.
   void find_both_waiting_for_an_operator() {
     ASSERT_TRUE(eventually([&] {
-      return sql("cashier", "SELECT key FROM quadrille.deadlines WHERE due_at > now() + interval '1 year'") ==
+      return sql("cashier", "SELECT aggregate FROM quadrille.waiting WHERE kind = 'timer' AND state = 4") ==
              "waiting\n";
     }));
     ASSERT_TRUE(eventually([&] {

@@ -78,8 +78,12 @@ class ReleasedLaundry : public ReleasedSystem {
   void await_the_work_that_needs_no_input() {
     for (const auto* key : {"paused", "queued"}) ASSERT_TRUE(records("counter", key, "Completed")) << key;
     ASSERT_TRUE(records("till", "late", "LateChargeUndone"));
-    ASSERT_TRUE(eventually([&] { return sql("till", "SELECT key FROM quadrille.deadlines").empty(); }))
-        << "a withdrawal stays owed";
+    ASSERT_TRUE(eventually([&] {
+      return sql("till",
+                 "SELECT key FROM quadrille.deadlines UNION SELECT aggregate FROM quadrille.waiting WHERE consumer = "
+                 "'/timers'")
+          .empty();
+    })) << "a withdrawal stays owed";
     EXPECT_THAT(aggregates_of_listed_calls(), ::testing::Contains("refused"));
     EXPECT_EQ(events_of_till("held"), "") << "a step ran without an operator";
   }
@@ -212,15 +216,16 @@ class ReleasedLaundry : public ReleasedSystem {
 };
 
 TEST_F(ReleasedLaundry, MigratesWithoutChangingRows) {
-  const auto rows = select_rows(
-      {{"applied", "consumer, category, key, version"},
-       {"calls", "saga_id, name, step, request, answer, answer_type, first_sent_at"},
-       {"correlations", "field, value, key"},
-       {"deadlines", "id, key, due_at"},
-       {"events", "id, type, category, key, version, saga_id, traceparent, recorded_at, payload"},
-       {"idempotency_keys", "scope, key, status, response"},
-       {"step_records", "saga_id, record"},
-       {"waiting", "message_id, state, due_at, payload, kind, saga_id, aggregate, item_number, waits_for, awaited"}});
+  const auto rows =
+      select_rows({{"applied", "consumer, category, key, version"},
+                   {"calls", "saga_id, name, step, request, answer, answer_type, first_sent_at"},
+                   {"correlations", "field, value, key"},
+                   {"deadlines WHERE step !~ ':withdraw'", "id, key, due_at"},
+                   {"events", "id, type, category, key, version, saga_id, traceparent, recorded_at, payload"},
+                   {"idempotency_keys", "scope, key, status, response"},
+                   {"step_records", "saga_id, record"},
+                   {"waiting WHERE kind <> 'withdrawal'",
+                    "message_id, state, due_at, payload, kind, saga_id, aggregate, item_number, waits_for, awaited"}});
   for (const auto& name : laundry_services) {
     const auto before = sql(name, rows);
     ASSERT_NE(before, "");

@@ -333,21 +333,26 @@ class ReleasedPrintshop : public ReleasedSystem {
 };
 
 TEST_F(ReleasedPrintshop, MigratesWithoutChangingRows) {
-  const auto rows = select_rows(
-      {{"applied", "consumer, category, key, version"},
-       {"arrivals", "join_id, slot, saga_id, trigger"},
-       {"attempts", "key, job, starts, blame, crashes"},
-       {"calls", "saga_id, name, step, request, answer, status, thrown, stage, first_sent_at"},
-       {"deadlines", "id, step, key, due_at, attempts"},
-       {"events", "id, type, category, key, version, saga_id, traceparent, recorded_at, payload"},
-       {"idempotency_keys", "scope, key, status, response"},
-       {"step_records", "saga_id, record"},
-       {"waiting", "message_id, state, reason, due_at, payload, kind, saga_id, aggregate, waits_for, awaited"}});
+  const auto rows =
+      select_rows({{"applied", "consumer, category, key, version"},
+                   {"arrivals", "join_id, slot, saga_id, trigger"},
+                   {"attempts", "key, job, starts, blame, crashes"},
+                   {"calls", "saga_id, name, step, request, answer, status, thrown, stage, first_sent_at"},
+                   {"events", "id, type, category, key, version, saga_id, traceparent, recorded_at, payload"},
+                   {"idempotency_keys", "scope, key, status, response"},
+                   {"step_records", "saga_id, record"},
+                   {"waiting WHERE consumer <> '/timers'",
+                    "message_id, state, reason, due_at, payload, kind, saga_id, aggregate, waits_for, awaited"}});
+  // A timer that has run becomes a pending message.
+  const std::string timers =
+      "SELECT id::text, split_part(replace(step, 'cancelled ', ''), ':', 1), key, saga_id FROM quadrille.deadlines "
+      "UNION ALL SELECT message_id, step, aggregate, saga_id FROM quadrille.waiting WHERE consumer = '/timers' ORDER "
+      "BY 1";
   for (const auto& name : printshop_services) {
-    const auto before = sql(name, rows);
+    const auto before = sql(name, rows) + sql(name, timers);
     ASSERT_NE(before, "");
     migrate_printshop(name);
-    EXPECT_EQ(sql(name, rows), before) << name;
+    EXPECT_EQ(sql(name, rows) + sql(name, timers), before) << name;
   }
 }
 

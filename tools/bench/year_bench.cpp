@@ -80,7 +80,10 @@ class Year {
 
   void let_time_pass() {
     sum("UPDATE quadrille.deadlines SET due_at = now()");
-    await_sum("SELECT (SELECT count(*) FROM quadrille.deadlines) + (SELECT count(*) FROM quadrille.outbox)", 0);
+    await_sum(
+        "SELECT (SELECT count(*) FROM quadrille.deadlines) + (SELECT count(*) FROM quadrille.waiting) + "
+        "(SELECT count(*) FROM quadrille.outbox)",
+        0);
     sum("UPDATE quadrille.events SET recorded_at = recorded_at - interval '14 days'; "
         "UPDATE quadrille.step_records SET recorded_at = recorded_at - interval '14 days'; "
         "UPDATE quadrille.idempotency_keys SET expires_at = expires_at - interval '14 days'; "

@@ -2,6 +2,7 @@
 
 #include "app/recovery/event_shapes.hpp"
 #include "app/recovery/query.hpp"
+#include "app/recovery/retry_check.hpp"
 #include "contract/topology.hpp"
 #include "quadrille/exit_code.hpp"
 #include "runtime/inbox/beginning.hpp"
@@ -141,7 +142,7 @@ std::string Guard::run(runtime::Service& service, const std::stop_token& stoppin
   try {
     if (auto reason = commits_.run(store_); !reason.empty()) return reason;
     database_responds = true;
-    service.health().report("retries", retries_.run(store_));
+    service.health().report("retries", failing_steps(store_));
     service.health().report("snapshot", snapshot_.run(store_));
     if (tails_log_) service.health().report("slot", slot_.run(store_));
     if (admin_.connected()) {

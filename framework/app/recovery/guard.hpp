@@ -2,7 +2,6 @@
 
 #include "app/recovery/broker_claim.hpp"
 #include "app/recovery/database_checks.hpp"
-#include "app/recovery/retry_check.hpp"
 #include "app/recovery/sequence_check.hpp"
 #include "app/recovery/stream_repair.hpp"
 #include "runtime/service/service.hpp"
@@ -48,7 +47,6 @@ class Guard {
   SequenceCheck sequences_{context_};
   SlotCheck slot_;
   SnapshotCheck snapshot_;
-  RetryCheck retries_;
   std::map<std::string, StreamRepair> repairs_;  ///< by stream, while this instance runs the relay
   runtime::StallDetector failures_;
   std::chrono::steady_clock::time_point next_round_;

@@ -2,11 +2,12 @@
 
 #include "app/recovery/query.hpp"
 #include "postgres/stored_states.hpp"
+#include "runtime/control/health_monitor.hpp"
 #include "runtime/steps/supervision.hpp"
 
 namespace quadrille::recovery {
 
-std::string RetryCheck::run(Store& store) {
+std::string failing_steps(Store& store) {
   std::string causes;
   const auto add = [&](const std::string& cause) { causes += (causes.empty() ? "" : "; ") + cause; };
   // Personal data was masked before the reason was stored. Stuck messages have their own report and alert.
@@ -21,15 +22,6 @@ std::string RetryCheck::run(Store& store) {
            {std::to_string(runtime::StallDetector::patience().count())}))
     add((row[0].empty() ? "a step" : "step " + row[0]) + " keeps failing (" + row[1] +
         " retrying): " + runtime::shown_error(row[2]));
-  // A timer stores neither its error nor the time of its first failure. Its retry is among the next that are due.
-  const auto timers =
-      query(store,
-            "SELECT id, step FROM (SELECT id, step, attempts FROM quadrille.deadlines WHERE due_at >= "
-            "to_timestamp($1::bigint / 1000000) ORDER BY due_at "
-            "LIMIT 10000) AS d WHERE attempts > 0 ORDER BY id LIMIT 1",
-            {std::to_string(std::max(TimePoint{}, store.outlook().next_timer).time_since_epoch().count())});
-  if (failing_timer_.stalled(timers.empty() ? "" : timers[0][0]))
-    add("timer step " + timers[0][1] + " keeps failing; see the log for the error");
   return causes;
 }
 

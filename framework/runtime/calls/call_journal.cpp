@@ -1,6 +1,7 @@
 #include "runtime/calls/call_journal.hpp"
 
 #include "core/utf8.hpp"
+#include "core/withdrawal.hpp"
 
 #include <algorithm>
 
@@ -27,14 +28,14 @@ bool is_refused_after_unknown(const CallRecord& call) {
 
 bool has_answer_for_retry(const CallRecord& call) { return call.is_open() && call.has_answer(); }
 
-/// The calls of a withdrawal get the name of its timer, so that its retries keep their keys.
-void move_to_timer(const OwedWithdrawal& withdrawal, std::vector<CallRecord>& records) {
+/// The calls of a withdrawal get the id of its pending message, so that its retries keep their keys.
+void move_to_retry(const OwedWithdrawal& withdrawal, std::vector<CallRecord>& records) {
   std::uint32_t position = 0;
   for (const auto index : withdrawal.calls) {
     auto& call = records[index];
-    call.step = withdrawal.timer.step;
-    call.job = withdrawal.timer.id;
-    call.cause_id = withdrawal.timer.causation_id;
+    call.step = withdrawal_of(withdrawal.retry.step);
+    call.job = withdrawal.retry.message_id;
+    call.cause_id = timer_in(withdrawal.retry).causation_id;
     call.position = ++position;
     if (position == withdrawal.calls.size()) call.thrown = CallRecord::Thrown::nothing;  // no later call depends on it
     call.command_hash.clear();
@@ -182,7 +183,7 @@ CallsByName CallJournal::conclude(TimePoint now) {
     if (undecided.contains(i) || lost.contains(i) || is_confirmed_in_vain) abandon(call, now);
   }
   close_for_good(calls.records, now);
-  for (const auto& withdrawal : std::exchange(withdrawals, {})) move_to_timer(withdrawal, calls.records);
+  for (const auto& withdrawal : std::exchange(withdrawals, {})) move_to_retry(withdrawal, calls.records);
   CallsByName all;
   for (auto& call : std::exchange(calls.records, {})) all[{call.saga_id, call.name}] = call;
   reached = unsaved = undecided = lost = left_out = {};
@@ -214,9 +215,10 @@ void close_for_good(std::span<CallRecord> records, TimePoint now) {
 
 std::vector<CallRecord> unrecorded_calls(Transaction& transaction, const std::string& participant, std::size_t limit) {
   std::vector<CallRecord> calls;
-  for (const auto& message : transaction.pending().list(participant, {.stuck = true, .needs_settlement = true}, limit))
-    for (auto& call : transaction.calls().of_saga(message.saga_id, "", ""))
-      if (call.job == message.message_id && call.is_open() && call.has_answer()) calls.push_back(std::move(call));
+  for (const auto& queue : {participant, std::string(timer_queue)})
+    for (const auto& message : transaction.pending().list(queue, {.stuck = true, .needs_settlement = true}, limit))
+      for (auto& call : transaction.calls().of_saga(message.saga_id, "", ""))
+        if (call.job == message.message_id && call.is_open() && call.has_answer()) calls.push_back(std::move(call));
   return calls;
 }
 

@@ -34,18 +34,18 @@ struct JobCalls {
   std::chrono::milliseconds catch_up_wait{};
   std::string command_hash{};
   std::string command{};
-  std::optional<Deadline> timer{};  ///< see CallStart
+  std::optional<WaitingMessage> retry{};  ///< see CallStart
   std::optional<DiscardedRuns> discarded{};
 };
 
 /// Call records by saga and name.
 using CallsByName = std::map<std::pair<std::string, std::string>, CallRecord>;
 
-/// A withdrawal that the running job leaves unfinished. Its calls move to the timer's name when that job commits.
+/// A withdrawal that the running job leaves unfinished. Its calls move to its pending message when that job commits.
 struct OwedWithdrawal {
-  Deadline timer;
+  WaitingMessage retry;
   std::set<std::size_t> calls;  ///< indexes into JobCalls::records
-  bool is_retried = false;      ///< otherwise its timer is not armed, and its last call is listed
+  bool is_retried = false;      ///< otherwise that message is not stored, and its last call is listed
 };
 
 /// The calls of one attempt of a job, across its steps.
@@ -108,9 +108,6 @@ void abandon(CallRecord& call, TimePoint now);
 void close_attempt(std::span<CallRecord> records, TimePoint now);
 /// The same for a job that will not run again. Its polls are abandoned, and its other pending calls concluded.
 void close_for_good(std::span<CallRecord> records, TimePoint now);
-
-/// The timer step that runs a command again while it has an open call.
-[[nodiscard]] inline std::string resume_timer_of(const std::string& step) { return step + ":resume"; }
 
 /// The answered calls of stuck messages. The provider has applied them, and nothing records that without an operator.
 [[nodiscard]] std::vector<CallRecord> unrecorded_calls(Transaction& transaction, const std::string& participant,

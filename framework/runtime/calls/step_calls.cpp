@@ -214,7 +214,7 @@ CallRecord StepCalls::new_record(const std::string& request) const {
 }
 
 CallRecord StepCalls::commit(const CallRecord& record, bool reopens) {
-  CallStart start{.record = record, .reopens = reopens, .timer = run_.journal.calls.timer};
+  CallStart start{.record = record, .reopens = reopens, .retry = run_.journal.calls.retry};
   start.record.expires_at = run_.now + call_retention_without_end;
   // Earlier results commit now, so that a crash in this call does not repeat those calls.
   for (const auto index : std::exchange(run_.journal.unsaved, {}))
@@ -416,13 +416,11 @@ void StepCalls::reach_provider(const std::string& provider, const std::function<
                                       }});
 }
 
-std::string withdrawal_timer_id(const std::string& pending_id) { return name_uuid(withdrawal_of(pending_id)); }
-
 bool StepCalls::has_open_call() const {
   return std::ranges::any_of(records_, [this](const CallRecord& call) { return is_own(call) && call.is_open(); });
 }
 
-void StepCalls::withdraw(const Deadline& timer, const std::function<Withdrawn()>& function) {
+void StepCalls::withdraw(const WaitingMessage& retry, const std::function<Withdrawn()>& function) {
   auto& journal = run_.journal;
   const auto earlier_calls = journal.reached;
   const auto earlier_answers = unreversed_;
@@ -435,7 +433,7 @@ void StepCalls::withdraw(const Deadline& timer, const std::function<Withdrawn()>
       if (has_proof_of_result(transaction, run_.cause.id)) how = Withdrawn::done;
     });
 
-  OwedWithdrawal owed{.timer = timer, .calls = {}, .is_retried = how == Withdrawn::later};
+  OwedWithdrawal owed{.retry = retry, .calls = {}, .is_retried = how == Withdrawn::later};
   std::ranges::set_difference(journal.reached, earlier_calls, std::inserter(owed.calls, owed.calls.end()));
   const Index refused = how == Withdrawn::refused && !owed.calls.empty() ? *owed.calls.rbegin() : Index();
   if (is_retry) owed.calls.merge(reach_unneeded_calls());

@@ -13,9 +13,6 @@ namespace quadrille::runtime {
 /// What makes the calls of a command that continues a saga differ from those of other such commands.
 [[nodiscard]] std::string command_suffix(const std::string& idempotency_key);
 
-/// The id of the timer that retries the withdrawal of this pending event.
-[[nodiscard]] std::string withdrawal_timer_id(const std::string& pending_id);
-
 /// The outside calls of one run of a step. It carries out what decide_call() decides, and stores the results.
 class StepCalls {
  public:
@@ -51,8 +48,8 @@ class StepCalls {
   [[nodiscard]] bool is_resend() const { return is_resend_; }
   /// How the function of a withdrawal has ended.
   enum class Withdrawn : std::uint8_t { done, refused, later };
-  /// Runs `function`, whose calls say nothing about the step's own outcome. `timer` would try it again.
-  void withdraw(const Deadline& timer, const std::function<Withdrawn()>& function);
+  /// Runs `function`, whose calls say nothing about the step's own outcome. `retry` would try it again.
+  void withdraw(const WaitingMessage& retry, const std::function<Withdrawn()>& function);
   /// The result of the wait has arrived, so its withdrawal is no longer listed.
   void close_withdrawal();
   /// The step ends with an error of the runtime, even if it catches that.

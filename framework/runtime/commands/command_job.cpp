@@ -13,7 +13,7 @@
 #include "runtime/commands/cancellation.hpp"
 #include "runtime/commands/responses.hpp"
 #include "runtime/commands/submitted_calls.hpp"
-#include "runtime/engine/timer_retry.hpp"
+#include "runtime/engine/pending_retry.hpp"
 #include "runtime/records/skipped_steps.hpp"
 #include "runtime/records/step_recorder.hpp"
 #include "runtime/steps/personal_text.hpp"
@@ -32,19 +32,18 @@ std::string new_saga_id(const Engine::Context& context, const contract::Step& st
 
 Job::Description describe_command(const Engine::Context& context, const contract::Step& step, const std::string& key,
                                   const google::protobuf::Message& command, const CommandRequest& request,
-                                  const CommandJob::Origin& origin) {
-  const auto* timer = std::get_if<Deadline>(&origin);
-  const auto* notice = std::get_if<CommandJob::NoticeRow>(&origin);
+                                  const WaitingMessage* row) {
+  const auto* retry = row != nullptr && row->kind == PendingKind::command ? row : nullptr;
   const bool is_notice = request.notice != CommandRequest::Notice::no;
-  // Every instance polls a timer or a stored notice, and the attempt lets only one of them run it.
-  const bool is_polled = timer != nullptr || request.notice == CommandRequest::Notice::stored;
-  const bool has_client = timer == nullptr && !is_notice;
+  // Every instance polls a retry or a stored notice, and the attempt lets only one of them run it.
+  const bool is_polled = retry != nullptr || request.notice == CommandRequest::Notice::stored;
+  const bool has_client = retry == nullptr && !is_notice;
   // A client's command races with the timeout of its wait, which any instance may be running.
   const bool client_continues_saga = !is_notice && !step.continues.empty();
   const auto request_key = step.name + "\x1f" + request.idempotency_key;
   const auto call_job = name_uuid(request_key);
   // The saga id is chosen once, so a step that runs again has the same idempotency key.
-  const auto saga_id = timer != nullptr ? timer->saga_id : new_saga_id(context, step, command, request);
+  const auto saga_id = retry != nullptr ? retry->saga_id : new_saga_id(context, step, command, request);
   return {.id = request_key + "\x1f" + request.hash,
           .key = key,
           .request_key = request_key,
@@ -57,14 +56,9 @@ Job::Description describe_command(const Engine::Context& context, const contract
           .cancels = step.cancels,
           .call_job = call_job,
           .command_hash = request.hash,
-          .is_retried_by_operator = notice != nullptr && notice->is_retried_by_operator,
-          .row_id = notice != nullptr ? notice->id : call_job,
+          .is_retried_by_operator = row != nullptr && row->stuck && row->attempts == 0,
+          .row_id = row != nullptr ? row->message_id : call_job,
           .row_step = step.name};
-}
-
-std::optional<Deadline> timer_of(const CommandJob::Origin& origin) {
-  const auto* timer = std::get_if<Deadline>(&origin);
-  return timer == nullptr ? std::nullopt : std::optional(*timer);
 }
 
 /// Whether a step that recorded no event may have changed something.
@@ -82,15 +76,15 @@ bool has_effect(const RecordedRun& run) {
 
 CommandJob::CommandJob(JobSource& its_source, const Engine::Context& context, const RetryPolicy& retry,
                        const PlannedStep& step, const std::string& key, MessagePtr command, CommandRequest request,
-                       const Origin& origin)
-    : Job(its_source, describe_command(context, *step.declared, key, *command, request, origin)),
+                       const WaitingMessage* row)
+    : Job(its_source, describe_command(context, *step.declared, key, *command, request, row)),
       context_(context),
       retry_(retry),
       step_(step),
       command_(std::move(command)),
       request_(std::move(request)),
       name_{step.declared->name, request_.idempotency_key},
-      timer_(timer_of(origin)) {
+      resumed_by_(row != nullptr && row->kind == PendingKind::command ? std::optional(*row) : std::nullopt) {
   cause_.key = key;
   cause_.traceparent = Scope().into(request_.trace_context);  // a caller cannot choose rounds or items
   cause_.caller_traceparent = request_.caller_traceparent;
@@ -100,11 +94,11 @@ CommandJob::CommandJob(JobSource& its_source, const Engine::Context& context, co
 }
 
 JobPtr CommandJob::resume(JobSource& its_source, const Engine::Context& context, const RetryPolicy& retry,
-                          const Deadline& timer) {
+                          const WaitingMessage& message) {
   const auto transaction = context.store.begin();
-  for (const auto& call : transaction->calls().of_jobs({}, std::span(&timer.id, 1))) {
+  for (const auto& call : transaction->calls().of_jobs({}, std::span(&message.message_id, 1))) {
     control::v1::StoredCommand stored;
-    if (call.saga_id != timer.saga_id || !stored.ParseFromString(call.command) || stored.key().empty()) continue;
+    if (call.saga_id != message.saga_id || !stored.ParseFromString(call.command) || stored.key().empty()) continue;
     const auto& step = context.part.step(call.step);
     auto command = context.part.parse(step.declared->input, "");
     if (!command->ParseFromString(stored.payload())) continue;
@@ -113,24 +107,14 @@ JobPtr CommandJob::resume(JobSource& its_source, const Engine::Context& context,
                                                        .hash = call.command_hash,
                                                        .trace_context = stored.trace_context(),
                                                        .webhook = stored.webhook()},
-                                        timer);
+                                        &message);
   }
-  // No record has a command to run again. Either it has ended, or it has run in the transaction of a caller of
-  // `submit`, which stores none. That transaction may have rolled back, and its calls are then listed.
-  // The caller of a submitted command holds this lock until its transaction ends.
-  if (!transaction->key_locks().lock(std::span(&timer.key, 1)).busy.empty()) return nullptr;
-  for (const auto& armed : transaction->deadlines().find(std::span(&timer.id, 1))) {
-    if (armed.saga_id != timer.saga_id || armed.due_at != timer.due_at) continue;
-    list_rolled_back_calls(*transaction, armed, context.clock.now());
-    finish_timer(*transaction, {context.part.name(), context.part.fingerprint()}, retry, armed, context.clock.now());
-  }
-  transaction->commit();
   return nullptr;
 }
 
 void CommandJob::request(RowRequest& rows) {
   rows.commands.push_back(about.call_job);
-  if (timer_) rows.timers.push_back(about.call_job);
+  if (resumed_by_) rows.pending.insert({timer_queue, about.call_job});
   rows.requests.push_back(name_);
   const bool joins_saga = !step_.declared->continues.empty() && !about.aggregates.empty();
   if (joins_saga && result.decision() == nullptr) rows.whole_streams.insert(context_.part.stream_of(about.key));
@@ -174,8 +158,8 @@ bool CommandJob::join_earlier_attempt(const JobRows& rows) {
     if (has_same_body && !is_settled) earlier = &call;
     if (call.is_open()) has_open_call = true;
   }
-  // The timer only finishes open calls, and a resend or another instance may have done that.
-  if (timer_ && (!has_open_call || !is_still_due(*timer_, rows))) return false;
+  // The retry only finishes open calls, and a resend or another instance may have done that.
+  if (resumed_by_ && (!has_open_call || !is_as_polled(rows, *resumed_by_, *this))) return false;
   if (earlier == nullptr) return true;
 
   has_earlier_attempt_ = true;
@@ -187,7 +171,8 @@ bool CommandJob::join_earlier_attempt(const JobRows& rows) {
   return true;
 }
 
-// The command commits with the start of a call, together with a timer that runs it again unless its client does.
+// The command commits with the start of a call, together with a pending message that runs it again unless its client
+// does.
 void CommandJob::prepare_calls(TimePoint now) {
   constexpr std::chrono::seconds for_the_client{5};
   control::v1::StoredCommand stored;
@@ -198,14 +183,16 @@ void CommandJob::prepare_calls(TimePoint now) {
   stored.set_webhook(request_.webhook);
   calls.command = stored.SerializeAsString();
   calls.command_hash = request_.hash;
-  calls.timer = {.id = about.call_job,
-                 .step = resume_timer_of(step_name()),
-                 .key = index_key(about.key),
-                 .saga_id = cause_.saga_id,
-                 .causation_id = cause_.id,
-                 .hops = cause_.hops,
-                 .traceparent = cause_.traceparent,
-                 .due_at = now + for_the_client};
+  const Deadline timer{.id = about.call_job,
+                       .step = step_name(),
+                       .key = index_key(about.key),
+                       .saga_id = cause_.saga_id,
+                       .causation_id = cause_.id,
+                       .hops = cause_.hops,
+                       .traceparent = cause_.traceparent,
+                       .due_at = now + for_the_client};
+  calls.retry = pending_timer(timer, PendingKind::command, now);
+  calls.retry->reason = "has begun an outside call, and runs again unless it commits";
 }
 
 void CommandJob::leave_to_caller() {
@@ -304,7 +291,7 @@ void CommandJob::decide(UnitOfWork& unit) const {
 void CommandJob::record(JobRows& rows) {
   if (result.is_admitted()) {
     if (const auto* decision = result.decision()) {
-      withdrawal_.record(rows, retry_);
+      withdrawal_.record(rows, *this, context_.log);
       store_response(rows, *decision);
     } else if (result.failure() != nullptr && !has_open_call()) {
       close_for_good(calls.records, rows.now);
@@ -313,7 +300,7 @@ void CommandJob::record(JobRows& rows) {
     // A refused notice may be kept for another try, and a caller's access is only checked after the commit.
     record_refusal(rows.transaction, rows.now);
   }
-  if (calls.timer || timer_) record_timer(rows);
+  if (calls.retry || resumed_by_) record_retry(rows);
 }
 
 void CommandJob::record_refusal(Transaction& transaction, TimePoint now) const {
@@ -351,52 +338,51 @@ std::optional<IdempotencyKeys::Entry> CommandJob::response_to_store(const Decisi
   return Entry{request_.hash, 409, http::problem(409, "Already exists", detail).body};
 }
 
-void CommandJob::record_timer(JobRows& rows) {
+void CommandJob::record_retry(JobRows& rows) {
   if (!result.is_admitted()) {
-    if (timer_ && is_still_due(*timer_, rows)) end_refused_resumption(rows, *timer_);
+    if (resumed_by_ && is_as_polled(rows, *resumed_by_, *this)) end_refused_resumption(rows, *resumed_by_);
     return;
   }
   list_calls_of_other_bodies(rows, about.call_job, request_.hash);
   if (const auto* failure = result.failure(); failure != nullptr && has_open_call())
     resume_later(rows, *failure);
   else if (has_earlier_attempt_)
-    remove_timer(rows);
+    remove_retry(rows);
   else if (!calls.records.empty())
-    rows.transaction.deadlines().remove(about.call_job);  // its first call has armed it, so it cannot be stuck
+    rows.remove_pending({timer_queue, about.call_job});  // its first call has stored it, so it cannot be stuck
 }
 
-void CommandJob::end_refused_resumption(JobRows& rows, const Deadline& timer) {
+void CommandJob::end_refused_resumption(JobRows& rows, const WaitingMessage& message) {
   load_calls(rows.calls, rows.now);
   std::erase_if(calls.records, [](const CallRecord& call) { return !call.is_pending(); });  // those may have committed
   const bool has_response = stored_.status != 0;
   if (has_open_call() && !has_response)
-    return put_off_timer(rows, retry_, timer,
+    return put_off_timed(rows, retry_, message, *this,
                          {.kind = Failure::Kind::permanent,
                           .reason = "command " + step_name() + " has made an outside call, and its saga no longer " +
                                     "accepts it; check the call at the provider, and run `quadrille calls settle`",
                           .reason_class = ReasonClass::business},
-                         context_.log, about.log);
+                         context_.log);
   close_for_good(calls.records, rows.now);
   rows.transaction.calls().put(calls.records);
-  remove_timer(rows);
+  remove_retry(rows);
 }
 
-void CommandJob::resume_later(JobRows& rows, Failure failure) const {
-  failure.reason = shown(std::move(failure.reason));
-  if (timer_) return put_off_timer(rows, retry_, *timer_, failure, context_.log, about.log);
-  auto timer = calls.timer;
-  if (!timer) return;
-  auto& deadlines = rows.transaction.deadlines();
-  if (timer->due_at < rows.now + failure.delay && !has_earlier_attempt_) {
-    deadlines.remove(timer->id);
-    timer->due_at = rows.now + failure.delay;
-  }
-  deadlines.arm(std::span(&*timer, 1));
+void CommandJob::resume_later(JobRows& rows, const Failure& failure) const {
+  if (resumed_by_) return put_off_timed(rows, retry_, *resumed_by_, *this, failure, context_.log);
+  if (!calls.retry) return;
+  // The client has got the error, and may send the command again, so this run counts as no attempt.
+  auto retry = *calls.retry;
+  retry.reason = shown(failure.reason);
+  auto& pending = rows.transaction.pending();
+  if (has_earlier_attempt_) return pending.add_waiting(timer_queue, std::span(&retry, 1));
+  retry.due_at = std::max<TimePoint>(retry.due_at, rows.now + failure.delay);
+  pending.put_waiting(timer_queue, std::span(&retry, 1));
 }
 
-void CommandJob::remove_timer(JobRows& rows) const {
-  for (const auto& armed : rows.transaction.deadlines().find(std::span(&about.call_job, 1)))
-    finish_timer(rows.transaction, rows.speaker, retry_, armed, rows.now);
+void CommandJob::remove_retry(JobRows& rows) const {
+  if (const auto row = rows.find_pending({timer_queue, about.call_job}))
+    finish_message(rows, timer_queue, *row, *this, context_.log);
 }
 
 std::string CommandJob::shown(std::string error) const { return without_personal(error, *command_); }
@@ -444,7 +430,7 @@ http::Response CommandJob::response_without_run() const {
 
 http::Response CommandJob::response_to_failure(Failure failure) const {
   if (is_stale_) return stale_version();
-  // The calls of a cancelled job are still open in the database, so its timer runs it again.
+  // The calls of a cancelled job are still open in the database, so its pending message runs it again.
   const bool was_cancelled_after_a_call = result.is_cancelled() && !calls.records.empty();
   if (has_open_call() || was_cancelled_after_a_call) failure.kind = Failure::Kind::transient;
   auto fields = about.log;

@@ -7,29 +7,21 @@
 #include "runtime/waits/waits.hpp"
 
 #include <future>
-#include <variant>
 
 namespace quadrille::runtime {
 
 /// One command. Its events and its stored response commit together.
 ///
 /// A command that has made an outside call is one run across resends: it keeps its saga id and its key. While the call
-/// is open, a timer runs it again, in case its client does not. The id of that timer is Description::call_job.
+/// is open, a pending message runs it again, in case its client does not. Its id is Description::call_job.
 class CommandJob : public Job {
  public:
-  /// The pending message of a notice.
-  struct NoticeRow {
-    std::string id;
-    bool is_retried_by_operator = false;
-  };
-  /// What has started the job, if no request has: the timer that resumes the command, or a notice.
-  using Origin = std::variant<std::monostate, Deadline, NoticeRow>;
-  /// `key` names the aggregate.
+  /// `key` names the aggregate. `row` is the notice or the retry that has started the job; null for a request.
   CommandJob(JobSource& its_source, const Engine::Context& context, const RetryPolicy& retry, const PlannedStep& step,
-             const std::string& key, MessagePtr command, CommandRequest request, const Origin& origin = {});
-  /// The job for a timer of resume_timer_of(). Null, with the timer removed, if its command has ended.
+             const std::string& key, MessagePtr command, CommandRequest request, const WaitingMessage* row = nullptr);
+  /// The job for a pending message of the kind `command`. Null if no call record has a command to run again.
   [[nodiscard]] static JobPtr resume(JobSource& its_source, const Engine::Context& context, const RetryPolicy& retry,
-                                     const Deadline& timer);
+                                     const WaitingMessage& message);
 
   void request(RowRequest& rows) override;
   [[nodiscard]] bool admit(JobRows& rows) override;
@@ -70,12 +62,12 @@ class CommandJob : public Job {
   [[nodiscard]] bool join_earlier_attempt(const JobRows& rows);
   void store_response(JobRows& rows, const Decision& decision);
   [[nodiscard]] std::optional<IdempotencyKeys::Entry> response_to_store(const Decision& decision) const;
-  /// Keeps the timer that resumes the command for as long as a call of it is open.
-  void record_timer(JobRows& rows);
-  /// The timer has started the job, and the command is no longer admitted.
-  void end_refused_resumption(JobRows& rows, const Deadline& timer);
-  void resume_later(JobRows& rows, Failure failure) const;
-  void remove_timer(JobRows& rows) const;
+  /// Keeps the pending message that resumes the command for as long as a call of it is open.
+  void record_retry(JobRows& rows);
+  /// That message has started the job, and the command is no longer admitted.
+  void end_refused_resumption(JobRows& rows, const WaitingMessage& message);
+  void resume_later(JobRows& rows, const Failure& failure) const;
+  void remove_retry(JobRows& rows) const;
   /// Finds the saga that the command continues. False if the command is refused.
   [[nodiscard]] bool join_saga(JobRows& rows);
   /// Reads the aggregate's events. False if they cannot be read; the job then has a failure or a refusal.
@@ -97,7 +89,7 @@ class CommandJob : public Job {
   const MessagePtr command_;
   const CommandRequest request_;
   const IdempotencyKeys::Name name_;
-  const std::optional<Deadline> timer_;  ///< set if that has started the job
+  const std::optional<WaitingMessage> resumed_by_;  ///< set if that has started the job
   Wait wait_;
   std::string objection_;
   bool has_earlier_attempt_ = false;

@@ -1,7 +1,7 @@
 #include "runtime/commands/overtaken_withdrawal.hpp"
 
 #include "core/withdrawal.hpp"
-#include "runtime/engine/timer_retry.hpp"
+#include "runtime/engine/pending_retry.hpp"
 
 #include <algorithm>
 
@@ -28,14 +28,14 @@ void OvertakenWithdrawal::run(UnitOfWork& unit, const Part& part, const PlannedS
     throw Contention("a withdrawal has to precede this late success");
 }
 
-void OvertakenWithdrawal::record(JobRows& rows, const RetryPolicy& retry) const {
+void OvertakenWithdrawal::record(JobRows& rows, const Job& job, const telemetry::Log& log) const {
   if (!is_paid_) return;
   auto calls = calls_;
   for (auto& call : calls) apply(call, CallEvent::only_read);
   close_for_good(calls, rows.now);
   rows.transaction.calls().put(calls);
-  for (const auto& timer : rows.transaction.deadlines().find(std::span(&calls.front().job, 1)))
-    finish_timer(rows.transaction, rows.speaker, retry, timer, rows.now);
+  if (const auto row = rows.find_pending({timer_queue, calls.front().job}))
+    finish_message(rows, timer_queue, *row, job, log);
 }
 
 }  // namespace quadrille::runtime

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "runtime/engine/job.hpp"
-#include "runtime/steps/retry_policy.hpp"
 
 #include <atomic>
 #include <span>
@@ -19,7 +18,7 @@ class OvertakenWithdrawal {
   void run(UnitOfWork& unit, const Part& part, const PlannedStep& step, const google::protobuf::Message& notice,
            const Cause& wait);
   /// The step's decision commits.
-  void record(JobRows& rows, const RetryPolicy& retry) const;
+  void record(JobRows& rows, const Job& job, const telemetry::Log& log) const;
 
  private:
   std::vector<CallRecord> calls_;

@@ -25,10 +25,10 @@ void store_proofs_of_commit(Transaction& transaction, const std::string& job, co
   if (!proofs.empty()) transaction.idempotency().put(proofs, call_retention_without_end);
 }
 
-void list_rolled_back_calls(Transaction& transaction, const Deadline& timer, TimePoint now) {
-  auto calls = transaction.calls().of_jobs({}, std::span(&timer.id, 1));
-  for (auto& older : transaction.calls().of_saga(timer.saga_id, "", ""))
-    if (older.job == timer.id && std::ranges::none_of(calls, [&](const auto& call) {
+void list_rolled_back_calls(Transaction& transaction, const WaitingMessage& retry, TimePoint now) {
+  auto calls = transaction.calls().of_jobs({}, std::span(&retry.message_id, 1));
+  for (auto& older : transaction.calls().of_saga(retry.saga_id, "", ""))
+    if (older.job == retry.message_id && std::ranges::none_of(calls, [&](const auto& call) {
           return call.saga_id == older.saga_id && call.name == older.name;
         }))
       calls.push_back(std::move(older));

@@ -87,7 +87,7 @@ class SubmittedCommand {
     job_.prepare_calls(now_);
     job_.leave_to_caller();
     unit_.journal().calls = job_.calls;
-    timer_ = std::exchange(job_.calls.timer, std::nullopt);
+    retry_ = std::exchange(job_.calls.retry, std::nullopt);
   }
 
   Decision decide() {
@@ -116,13 +116,13 @@ class SubmittedCommand {
   }
 
   void commit(Decision decision, JobRows& rows) {
-    // Calls stay recorded if the caller rolls back, and so does the retention that a saga's end gives them. The timer
+    // Calls stay recorded if the caller rolls back, and so does the retention that a saga's end gives them. The retry
     // later looks for the proof, which commits with the command, and lists the calls for an operator if it is missing.
     if (!decision.rows.calls.empty()) {
       store_proofs_of_commit(transaction_, job_.about.call_job, decision.rows.calls);
       SideRows outside{.ended_sagas = std::exchange(decision.rows.ended_sagas, {}),
                        .calls = std::exchange(decision.rows.calls, {})};
-      if (timer_) outside.timers.armed.push_back(*timer_);
+      if (retry_) outside.retries.push_back(*retry_);
       commit_outside(outside);
     }
     unit_.adopt(decision);
@@ -160,7 +160,7 @@ class SubmittedCommand {
   const std::vector<std::string> keys_{job_.about.request_key, aggregate_key_};
   CallerDatabase database_{transaction_, context_.store};
   UnitOfWork unit_{context_.part, database_, engine_.settings().limits, now_};
-  std::optional<Deadline> timer_;  ///< looks after the calls, so it is armed and removed outside the transaction
+  std::optional<WaitingMessage> retry_;  ///< looks after the calls, so it is stored and removed outside the transaction
 };
 
 }  // namespace

@@ -19,8 +19,6 @@ enum class FaultPoint : std::uint8_t {
   removed,           ///< and is not any more
   waiting_recorded,  ///< a message of the waiting room is handled; nothing is committed
   waiting_over,      ///< and is committed
-  timer_recorded,    ///< timer steps have run; nothing is committed
-  timer_over,        ///< and are committed
   command_recorded,  ///< a command has run; nothing is committed
   command_over,      ///< and is committed; its caller knows nothing
   leases_surplus,    ///< another instance has come; it has not been given its part of the leases
@@ -28,7 +26,7 @@ enum class FaultPoint : std::uint8_t {
 
 inline constexpr std::array fault_point_names{"claimed",        "recorded",   "committed",        "acknowledged",
                                               "published",      "removed",    "waiting_recorded", "waiting_over",
-                                              "timer_recorded", "timer_over", "command_recorded", "command_over",
+                                              "command_recorded", "command_over",
                                               "leases_surplus"};
 
 #ifdef QUADRILLE_FAULT_POINTS

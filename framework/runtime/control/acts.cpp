@@ -16,7 +16,6 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
 #include <span>
 #include <string_view>
 
@@ -46,6 +45,16 @@ std::optional<WaitingMessage> find_pending(PendingMessages& pending, const std::
   return std::nullopt;
 }
 
+/// The saga's messages in `timer_queue` that people know by this step, locked.
+std::vector<WaitingMessage> pending_timers(PendingMessages& pending, const std::string& saga_id, const std::string& step) {
+  std::vector<WaitingMessage> found;
+  for (const auto& seen : pending.list(timer_queue, {.saga_id = saga_id}, most_armed)) {
+    if (shown_step(seen) != step) continue;
+    if (auto row = pending.find_waiting(timer_queue, seen.message_id)) found.push_back(std::move(*row));
+  }
+  return found;
+}
+
 /// The operator has dealt with the notice, so another delivery of it is a duplicate.
 void remember_delivery(Transaction& transaction, const WaitingMessage& notice) {
   const auto request = NoticeTerms(notice).request;
@@ -67,7 +76,7 @@ bool Acts::retry(const std::string& message_id, const Edit& edit) {
   auto message = find_pending(transaction->pending(), speaker_.participant, message_id, queue);
   if (!message || !(message->stuck || (message->state == Waiting::retry && message->attempts > 0 && !edit))) return false;
   if (edit && queue != speaker_.participant)
-    throw Error(Disposition::park, "an outgoing message or a notice cannot be edited; retry it as it is, or discard it");
+    throw Error(Disposition::park, "an outgoing message, a notice or a timer cannot be edited; retry it as it is, or discard it");
   std::string original;
   std::string act = "retry";
   if (edit) {
@@ -118,44 +127,51 @@ bool Acts::discard(const std::string& message_id) {
   return true;
 }
 
-bool Acts::fire_timer(const std::string& saga_id, const std::string& step, const std::string& act,
+bool Acts::fire_timer(const std::string& saga_id, const std::string& step,
                       const std::map<std::string, std::uint32_t>& leave_loops) {
   const auto transaction = store_.begin();
-  // A timer that was due may have made an outside call, whose key depends on the round.
-  std::set<std::string> untried;
-  if (act == "cancel")
-    for (const auto& timer : transaction->deadlines().armed(saga_id, most_armed))
-      if (timer.attempts == 0 && timer.due_at > clock_.now()) untried.insert(timer.id);
-  // What is tried again has failed: another timer of the same step runs for what the saga waits for by now.
-  const std::uint32_t failures = act == "retry" ? 1 : 0;
-  const auto armed = transaction->deadlines().hurry(saga_id, step, clock_.now(), failures);
-  if (armed.empty()) return false;
-  for (auto timer : armed) {
-    if (act == "retry") renew_refused_calls(*transaction, timer);
-    if (!untried.contains(timer.id)) continue;
+  const auto now = clock_.now();
+  auto timers = transaction->deadlines().hurry(saga_id, step, now);
+  for (auto& timer : timers) {
     timer.traceparent = cancelled_by(hand_, in_last_rounds(Scope::of(timer.traceparent), leave_loops)).into(timer.traceparent);
-    timer.due_at = clock_.now();
     transaction->deadlines().remove(timer.id);
     transaction->deadlines().arm(std::span(&timer, 1));
   }
-  finish(*transaction, armed.front(), act);
+  // A timer that is pending stays as it is. It may have made an outside call, whose key depends on the round.
+  for (auto& row : pending_timers(transaction->pending(), saga_id, step)) {
+    if (row.waits_for == WaitsFor::removal) continue;
+    row.due_at = std::min(row.due_at, now);
+    row.state = Waiting::retry;
+    transaction->pending().put_waiting(timer_queue, std::span(&row, 1));
+    timers.push_back(timer_in(row));
+  }
+  if (timers.empty()) return false;
+  finish_cancel(*transaction, timers.front());
   return true;
+}
+
+bool Acts::retry_timer(const std::string& saga_id, const std::string& step) {
+  const auto rows = pending_timers(store_.begin()->pending(), saga_id, step);
+  bool has_retried = false;
+  for (const auto& row : rows)
+    if (retry(row.message_id)) has_retried = true;
+  return has_retried;
 }
 
 bool Acts::give_up(const std::string& saga_id, const std::string& step) {
   const auto transaction = store_.begin();
   // Its time-outs stay as they are: one that runs early changes nothing, and would not come again.
   auto armed = transaction->deadlines().armed(saga_id, most_armed);
+  for (const auto& row : pending_timers(transaction->pending(), saga_id, step)) armed.push_back(timer_in(row));
   const auto timer = std::ranges::find(armed, step, &Deadline::step);
   if (timer == armed.end()) return false;
   auto asked = *timer;
   asked.id = new_uuid();
   asked.step = contract::continue_step;
   asked.due_at = clock_.now();
-  asked.attempts = 0;
   asked.traceparent = cancelled_by(hand_, Scope::of(asked.traceparent)).into(asked.traceparent);
   transaction->deadlines().arm(std::span(&asked, 1));
-  finish(*transaction, *timer, "cancel");
+  finish_cancel(*transaction, *timer);
   return true;
 }
 
@@ -163,18 +179,22 @@ void Acts::cancel_timer(const std::string& saga_id, const std::string& step) {
   check_text("a saga", saga_id);
   check_text("a timer step", step);
   const auto transaction = store_.begin();
-  // This returns all of them, and waits for one that is being recorded.
-  for (const auto& timer : transaction->deadlines().hurry(saga_id, step, clock_.now()))
-    transaction->deadlines().remove(timer.id);
+  const auto remove_armed = [&] {
+    for (const auto& timer : transaction->deadlines().hurry(saga_id, step, clock_.now()))
+      transaction->deadlines().remove(timer.id);
+  };
+  // Each of these waits for a timer that is being recorded. Meanwhile one may fall due, or be armed again after a move.
+  remove_armed();
+  for (const auto& row : pending_timers(transaction->pending(), saga_id, step))
+    transaction->pending().remove_waiting(timer_queue, std::span(&row.message_id, 1));
+  remove_armed();
   record(*transaction, "cancel-timer:" + step, saga_id);
   transaction->commit();
 }
 
-void Acts::finish(Transaction& transaction, const Deadline& timer, const std::string& act) {
-  auto about = stuck_step(timer);
-  about.message_id.clear();  // the act is about the saga
-  say_act(transaction, speaker_, about, act, hand_, clock_.now());
-  record(transaction, act, timer.saga_id);
+void Acts::finish_cancel(Transaction& transaction, const Deadline& timer) {
+  say_act(transaction, speaker_, {.step = timer.step, .cause = cause_of(timer)}, "cancel", hand_, clock_.now());
+  record(transaction, "cancel", timer.saga_id);
   transaction.commit();
   store_.ring();
 }
@@ -251,24 +271,12 @@ bool Acts::change_call(const std::string& key, const std::string& act, const std
   change(call);
   call.expires_at = now + call_retention_without_end;
   transaction->calls().put(std::span(&call, 1));
-  wake_steps(*transaction, speaker_.participant, call, now);
+  wake_steps(*transaction, speaker_.participant, call);
   say_act(*transaction, speaker_, {.step = call.step, .cause = {.saga_id = call.saga_id}}, act, hand_, now);
   record(*transaction, act, key);
   transaction->commit();
   store_.ring();
   return true;
-}
-
-void Acts::renew_refused_calls(Transaction& transaction, const Deadline& timer) const {
-  const auto dismiss = [&] {
-    auto calls = transaction.calls().of_saga(timer.saga_id, "", "");
-    std::erase_if(calls, [&](const CallRecord& call) { return call.job != timer.id; });
-    return dismiss_refused(calls, clock_.now());
-  };
-  const auto refused = dismiss();
-  if (refused.empty()) return;
-  lock_key_of(transaction, refused.front());
-  transaction.calls().put(dismiss());  // as they are under the lock
 }
 
 void Acts::abandon_calls(Transaction& transaction, const WaitingMessage& message) const {

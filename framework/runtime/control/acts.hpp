@@ -28,10 +28,12 @@ class Acts {
   /// Takes it out for good, unhandled: its stream goes on behind it. False when no such message is stuck. Throws
   /// StillBehind when an older message of its stream waits: that would be lost with it.
   [[nodiscard]] bool discard(const std::string& message_id);
-  /// Makes the armed timer step of the saga due now. `act`: as what it is recorded. False when none is armed.
+  /// Cancels the saga by making its timer step due now. False when none is armed.
   /// What follows from the timer runs the last round of `leave_loops`, which has their bounds by name.
-  [[nodiscard]] bool fire_timer(const std::string& saga_id, const std::string& step, const std::string& act,
+  [[nodiscard]] bool fire_timer(const std::string& saga_id, const std::string& step,
                                 const std::map<std::string, std::uint32_t>& leave_loops = {});
+  /// Retries the saga's pending timers or withdrawals of that step. False if none has failed.
+  [[nodiscard]] bool retry_timer(const std::string& saga_id, const std::string& step);
   /// Of a saga that is conducted here: asks it to give up, which it does where its pivot is not commanded yet. `step`
   /// is the timer it was asked by. False when it has none armed.
   [[nodiscard]] bool give_up(const std::string& saga_id, const std::string& step);
@@ -51,10 +53,8 @@ class Acts {
   bool change_call(const std::string& key, const std::string& act, const std::function<void(CallRecord&)>& change);
   /// The calls of a discarded message hold nothing up any more. An unknown one stays listed.
   void abandon_calls(Transaction& transaction, const WaitingMessage& message) const;
-  /// A message gets this from its next job, but a timer does not show that an operator has retried it.
-  void renew_refused_calls(Transaction& transaction, const Deadline& timer) const;
-  /// Says and records an act on a timer's saga, and commits.
-  void finish(Transaction& transaction, const Deadline& timer, const std::string& act);
+  /// Says and records the cancellation of a timer's saga, and commits.
+  void finish_cancel(Transaction& transaction, const Deadline& timer);
   void record(Transaction& transaction, const std::string& act, const std::string& about,
               const std::string& original = {}) const;
 

@@ -102,7 +102,7 @@ std::string checked_answer(const CallRecord& call, const std::string& answer) {
   return answer;
 }
 
-void wake_steps(Transaction& transaction, const std::string& participant, const CallRecord& call, TimePoint now) {
+void wake_steps(Transaction& transaction, const std::string& participant, const CallRecord& call) {
   constexpr std::size_t max_messages = 100;
   const auto wake = [&](const std::string& queue, const std::string& id) {
     auto message = transaction.pending().find_waiting(queue, id);
@@ -121,14 +121,10 @@ void wake_steps(Transaction& transaction, const std::string& participant, const 
            participant, {.saga_id = call.saga_id, .reason = call.key(), .stuck = true}, max_messages))
     ids.insert(message.message_id);
   const bool is_of_command = !call.command_hash.empty();
-  // A command may still have its timer although this call is no longer pending.
+  // A command may still have its retry although this call is no longer pending.
   if (call.is_pending() || is_of_command) ids.insert(call.job);
-  for (const auto& id : ids) {
-    if (wake(participant, id) || id != call.job) continue;
-    // The call's job is no message, so a timer runs it: its own, or the one that resumes its command.
-    transaction.deadlines().hurry(call.saga_id, is_of_command ? resume_timer_of(call.step) : call.step, now,
-                                  /*attempts=*/1);
-  }
+  for (const auto& id : ids)
+    if (!wake(participant, id)) wake(timer_queue, id);
 }
 
 }  // namespace quadrille::runtime

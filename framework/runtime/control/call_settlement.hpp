@@ -19,6 +19,6 @@ void lock_key_of(Transaction& transaction, const CallRecord& call);
 [[nodiscard]] std::string checked_answer(const CallRecord& call, const std::string& answer);
 
 /// Retries the call's own job, and the messages that have stopped for the call.
-void wake_steps(Transaction& transaction, const std::string& participant, const CallRecord& call, TimePoint now);
+void wake_steps(Transaction& transaction, const std::string& participant, const CallRecord& call);
 
 }  // namespace quadrille::runtime

@@ -124,7 +124,7 @@ control::v1::StuckMessage summary_of(const WaitingMessage& message) {
   const bool is_left = message.is_kept() && message.attempts == 0;  // for another version to try
   if (!is_left && (message.state == Waiting::retry || message.state == Waiting::gap))
     *shown.mutable_next_try() = to_timestamp(message.due_at);
-  shown.set_step(to_text(message.step));
+  shown.set_step(to_text(shown_step(message)));
   shown.set_saga_id(message.saga_id);
   if (message.waits_for == WaitsFor::provider) shown.set_provider(message.awaited);
   if (is_import(message.message)) {

@@ -90,10 +90,12 @@ void Desk::act(const Ask& ask, control::v1::ActDone& done) const {
     done.add_message_id(ask.discard().message_id());
   } else if (ask.has_fire_timer()) {
     const auto& timer = ask.fire_timer();
-    const bool gives_up = conducts_ && !timer.retry();
-    check_found(gives_up ? acts.give_up(timer.saga_id(), timer.step())
-                         : acts.fire_timer(timer.saga_id(), timer.step(), timer.retry() ? "retry" : "cancel",
-                                           {timer.leave_loops().begin(), timer.leave_loops().end()}),
+    const auto fire = [&] {
+      if (timer.retry()) return acts.retry_timer(timer.saga_id(), timer.step());
+      if (conducts_) return acts.give_up(timer.saga_id(), timer.step());
+      return acts.fire_timer(timer.saga_id(), timer.step(), {timer.leave_loops().begin(), timer.leave_loops().end()});
+    };
+    check_found(fire(),
                 "saga " + timer.saga_id() + " has no timer step '" + timer.step() + "' armed here");
   } else if (ask.has_cancel_timer()) {
     acts.cancel_timer(ask.cancel_timer().saga_id(), ask.cancel_timer().step());

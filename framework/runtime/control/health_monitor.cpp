@@ -164,7 +164,8 @@ void HealthMonitor::sample() {
     cause = rejection.value_or(cause);
   }
   report("outbox", stalled ? "the event recorded at " + recorded + " cannot be published; " + cause : "");
-  const bool knows_next_timer = outlook.next_timer != TimePoint{};
+  // A timer that is due is a pending message.
+  const bool knows_next_timer = outlook.next_timer != TimePoint{} && outlook.next_pending > now;
   const auto next = !knows_next_timer ? transaction->deadlines().backlog(1).oldest : outlook.next_timer;
   const auto due = next && *next < now ? to_rfc3339(*next) : "";
   report("timers", timers_.stalled(due) ? "a timer is overdue since " + due +

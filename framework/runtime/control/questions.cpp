@@ -44,7 +44,8 @@ void describe_call(Transaction& transaction, const std::string& participant, con
   shown.set_answered(call.has_answer());
   shown.set_aggregate(call.aggregate);
   *shown.mutable_started_at() = to_timestamp(call.first_sent_at == TimePoint{} ? call.started_at : call.first_sent_at);
-  const auto messages = transaction.pending().list(participant, {.message_ids = {call.job}}, 1);
+  auto messages = transaction.pending().list(participant, {.message_ids = {call.job}}, 1);
+  if (messages.empty()) messages = transaction.pending().list(timer_queue, {.message_ids = {call.job}}, 1);
   shown.set_pending(call.is_pending() && (messages.empty() || messages.front().state != Waiting::parked));
 }
 
@@ -145,8 +146,15 @@ void Questions::locate_events(const control::v1::Locate& asked, Transaction& tra
 
 void Questions::locate_saga(const std::string& saga_id, TimePoint now, Transaction& transaction,
                             control::v1::Located& located) const {
-  for (const auto& message : look(transaction, {.saga_id = saga_id, .needs_payloads = false}, most_of_a_saga))
-    *located.add_waiting() = summary_with_calls(transaction, message);
+  auto timers = transaction.deadlines().armed(saga_id, most_of_a_saga);
+  for (const auto& message : look(transaction, {.saga_id = saga_id, .needs_payloads = false}, most_of_a_saga)) {
+    if (message.waits_for == WaitsFor::removal) continue;
+    if (message.kind != PendingKind::timer || !message.is_untried())
+      *located.add_waiting() = summary_with_calls(transaction, message);
+    else if (std::ranges::count(timers, message.message_id, &Deadline::id) == 0)
+      timers.push_back(timer_in(message));
+  }
+  std::ranges::stable_sort(timers, {}, &Deadline::due_at);
   for (const auto& call : transaction.calls().of_saga(saga_id, "", "")) {
     if (call.handed_over || std::cmp_greater_equal(located.call_size() + located.answered_call_size(), most_of_a_saga))
       continue;
@@ -155,7 +163,6 @@ void Questions::locate_saga(const std::string& saga_id, TimePoint now, Transacti
     else if (call.is_open())
       describe_call(transaction, participant_, call, *located.add_answered_call());
   }
-  const auto timers = transaction.deadlines().armed(saga_id, most_of_a_saga);
   const auto received_until = backlog_ == nullptr ? TimePoint::max() : backlog_->received_until.load();
   WorkBeforeTimers pending;
   if (!timers.empty() && timers.front().due_at <= now) pending = work_before(timers, transaction, participant_, {});
@@ -164,10 +171,11 @@ void Questions::locate_saga(const std::string& saga_id, TimePoint now, Transacti
     armed.set_step(deadline.step);
     armed.set_key(deadline.key);
     *armed.mutable_due_at() = to_timestamp(deadline.due_at);
-    armed.set_attempts(deadline.attempts);
-    const auto hold = deadline.due_at <= now ? what_holds(deadline, received_until, pending) : std::nullopt;
-    if (hold && hold->message != nullptr) *armed.mutable_held_by() = summary_of(*hold->message);
-    armed.set_awaits_broker(hold && hold->message == nullptr);
+    if (deadline.due_at > now) continue;
+    if (const auto* message = what_holds(deadline, pending))
+      *armed.mutable_held_by() = summary_of(*message);
+    else
+      armed.set_awaits_broker(deadline.due_at > received_until);
   }
 }
 

@@ -26,7 +26,7 @@ const std::string& lane_lease(std::uint32_t lane) {
 }
 
 Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry, std::chrono::milliseconds poll,
-                       Layout layout, WaitingRoom::NoticeJobs notice_jobs)
+                       Layout layout, WaitingRoom::JobMakers makers)
     : JobSource({"batch", FaultPoint::recorded, FaultPoint::committed}),
       engine_(engine),
       part_(engine.context().part),
@@ -37,7 +37,7 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
       poll_(poll),
       layout_(layout),
       beginning_(part_, engine.context().store, broker, log_, layout.partitions),
-      waiting_room_(engine, beginning_, retry, std::move(notice_jobs)),
+      waiting_room_(engine, beginning_, retry, std::move(makers)),
       catch_up_(broker, engine.context().store, clock_, log_, engine.environment().backlog),
       receiver_(broker.receiver()) {
   for (auto& consumer : contract::external_consumers(part_.model(), part_.declared()))
@@ -49,6 +49,7 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
     const auto pause = guarded(failures, [&] {
       defer(waiting_room_.withdraw_waiting_for_calls());
       found = waiting_room_.poll(share_);
+      if (waiting_room_.poll_timers()) found = true;
     });
     extend_ack_deadlines();  // the other loop may be waiting for the database
     return pause && !found ? std::max(*pause, poll_) : pause;
@@ -91,6 +92,10 @@ std::optional<std::chrono::milliseconds> Dispatcher::step() {
     for (std::size_t i = 0; i < engine_.settings().batch && waiting_room_.poll(share_); ++i) engine_.drain();
     extend_ack_deadlines();
   });
+}
+
+void Dispatcher::run_timers() {
+  for (std::size_t i = 0; i < engine_.settings().batch && waiting_room_.poll_timers(); ++i) engine_.drain();
 }
 
 std::optional<std::chrono::milliseconds> Dispatcher::guarded(std::uint32_t& failures,

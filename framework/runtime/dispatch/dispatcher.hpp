@@ -22,11 +22,13 @@ class Dispatcher final : public JobSource {
  public:
   /// `poll`: the longest wait for a delivery, and between checks for pending messages.
   Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry, std::chrono::milliseconds poll, Layout layout,
-             WaitingRoom::NoticeJobs notice_jobs);
+             WaitingRoom::JobMakers makers);
   ~Dispatcher() override { waiting_room_.polled().stop(); }
 
   /// Goes round once; how long to wait before the next time. Nothing once it has stopped for good.
   std::optional<std::chrono::milliseconds> step();
+  /// Without threads, step() leaves the messages of `timer_queue` to this. Throws what the store throws.
+  void run_timers();
   /// Submits nothing more. It also stops listening, or the broker would send it the jobs that the engine cancels.
   void stop() {
     threads_.clear();

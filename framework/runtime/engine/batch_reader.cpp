@@ -77,7 +77,7 @@ BatchStart BatchReader::ask(BatchOpening& opening, const Needs& needs) {
   for (const auto& stream : rows.whole_streams) whole_streams.push_back({stream});
   return opening.read(transaction_, {needs.leases, environment_.leases.owner(), part.name(), rows.claims, streams,
                                      aggregates, part.snapshot_shape(), environment_.handler.heard_types(),
-                                     needs.call_keys, rows.commands, rows.timers, rows.requests, pending, whole_streams,
+                                     needs.call_keys, rows.commands, rows.requests, pending, whole_streams,
                                      notice_queue(part.name()), notice_streams, notice_aggregates});
 }
 
@@ -91,7 +91,6 @@ JobRows BatchReader::rows_from(BatchStart start, const RowRequest& request) {
   rows.order = StreamOrder(transaction_.pending(), part.name(), rows.versions, std::move(start.waiting));
   rows.claimed = std::move(start.claimed);
   rows.calls = std::move(start.calls);
-  for (const auto& timer : start.timers) rows.timers[timer.id] = timer;
   rows.responses = std::move(start.responses);
   rows.pending = std::move(start.pending);
   for (const auto& stream : request.whole_streams) rows.first_pages[stream] = std::move(start.first_pages[stream]);

@@ -30,7 +30,7 @@ enum class Stage : std::uint8_t {
 class Job;
 using JobPtr = std::shared_ptr<Job>;
 
-/// A source of jobs: the broker, the pending messages, the timers or the commands.
+/// A source of jobs: the broker, the pending messages or the commands.
 class JobSource {
  public:
   struct Traits {
@@ -63,7 +63,7 @@ struct LockHints {
 ///
 /// One transaction calls request() and admit(), a worker calls decide(), and a later transaction calls request(),
 /// admit() and record(). Each of them may be repeated, even after a commit whose answer was lost. So record() leaves a
-/// proof, such as an inbox row or a deleted timer, and admit() refuses a job whose proof it finds.
+/// proof, such as an inbox row or a deleted pending message, and admit() refuses a job whose proof it finds.
 ///
 /// Everything that changes belongs to the thread that has taken the job from the scheduler.
 class Job {

@@ -27,7 +27,6 @@ struct StreamVersion {
 struct RowRequest {
   std::vector<Inbox::Key> claims;
   std::set<StreamName> streams;
-  std::vector<std::string> timers;
   std::vector<IdempotencyKeys::Name> requests;
   std::vector<std::string> commands;  ///< whose calls are needed
   std::set<PendingName> pending;
@@ -44,8 +43,7 @@ struct JobRows {
   Tally& tally;
   VersionFence versions;
   StreamOrder order;
-  std::vector<bool> claimed;               ///< parallel to RowRequest::claims
-  std::map<std::string, Deadline> timers;  ///< by id
+  std::vector<bool> claimed;  ///< parallel to RowRequest::claims
   IdempotencyKeys::Entries responses;
   std::vector<CallRecord> calls;  ///< Calls::of_jobs()
   std::map<PendingName, std::optional<WaitingMessage>> pending;

@@ -11,10 +11,16 @@ bool has_lost_its_job(const Part& part, Transaction& transaction, const CallReco
   constexpr std::size_t max_timers = 10'000;
   const auto* step = part.declared().find_step(call.step);
   if (step == nullptr || !call.command_hash.empty()) return false;
-  if (step->start == contract::Start::timer)
-    return std::ranges::count(transaction.deadlines().armed(call.saga_id, max_timers), call.job, &Deadline::id) == 0;
+  const auto is_pending = [&](const std::string& queue) {
+    return !transaction.pending().list(queue, {.message_ids = {call.job}}, 1).empty();
+  };
+  if (step->start == contract::Start::timer) {
+    // A timer that was moved after its call is armed again.
+    const auto armed = transaction.deadlines().armed(call.saga_id, max_timers);
+    return std::ranges::count(armed, call.job, &Deadline::id) == 0 && !is_pending(timer_queue);
+  }
   const bool was_received = !transaction.inbox().claimed(part.name(), std::span(&call.job, 1)).empty();
-  return was_received && transaction.pending().list(part.name(), {.message_ids = {call.job}}, 1).empty();
+  return was_received && !is_pending(part.name());
 }
 
 bool is_on_aggregate_of(const CallRecord& call, const Job& job) {

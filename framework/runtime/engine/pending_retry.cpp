@@ -10,10 +10,16 @@ bool counts_as_attempt(const Failure& failure) {
   return failure.kind != Failure::Kind::waiting && failure.kind != Failure::Kind::left;
 }
 
-/// A compensation has to succeed in the end, and only a resend can tell the result of an unknown call.
-bool is_retried_for_ever(const Job& job, const Failure& failure) {
-  if (job.about.compensates) return true;
+/// A compensation or a timeout has to succeed in the end, and only a resend can tell the result of an unknown call.
+bool is_retried_for_ever(const WaitingMessage& message, const Job& job, const Failure& failure) {
+  if (job.about.compensates || message.is_timed()) return true;
   return !failure.hopeless() && std::ranges::any_of(job.calls.records, &CallRecord::is_unknown);
+}
+
+std::string name_of_work(const WaitingMessage& message, const Job& job) {
+  if (message.kind == PendingKind::timer) return "timer step";
+  if (message.kind == PendingKind::withdrawal) return "withdrawal";
+  return job.about.compensates ? "compensation" : "call";
 }
 
 /// `message` is as the retry policy has left it, and `is_stuck` its answer.
@@ -26,8 +32,7 @@ void log_failure(const WaitingMessage& message, const Job& job, const Failure& f
                      fields);
   if (!counts_as_attempt(failure)) return log.error("stuck: " + reason, fields);
   if (!is_stuck) return log.warn("attempt " + attempts + " failed, retrying later: " + reason, fields);
-  const std::string work = job.about.compensates ? "compensation" : "call";
-  log.error(work + " is stuck after attempt " + attempts + ", retrying: " + reason, fields);
+  log.error(name_of_work(message, job) + " is stuck after attempt " + attempts + ", retrying: " + reason, fields);
 }
 
 }  // namespace
@@ -39,7 +44,7 @@ void put_off_message(JobRows& rows, const RetryPolicy& retry, WaitingMessage& me
   fields.saga = message.saga_id;
   if (fields.event.empty()) fields.event = message.message_id;
 
-  const bool never_gives_up = is_retried_for_ever(job, failure);
+  const bool never_gives_up = is_retried_for_ever(message, job, failure);
   // It has passed the limit while a call was unknown. Those attempts do not count against what fails next.
   const bool has_passed_limit = message.attempts >= retry.max_attempts && !never_gives_up;
   if (has_passed_limit && counts_as_attempt(failure) && !failure.hopeless()) message.attempts = 0;
@@ -49,12 +54,32 @@ void put_off_message(JobRows& rows, const RetryPolicy& retry, WaitingMessage& me
     const bool is_first_pause = failure.is_postponed() && message.first_failed_at == rows.now;
     return is_first_pause ? log.info(failure.reason, fields) : log.debug(failure.reason, fields);
   }
-  fields.step = failure.step;
+  fields.step = shown_step(message);
   fields.key = job.shown(job.about.key);
   log_failure(message, job, failure, stuck, log, fields);
   if (stuck) say_stuck(rows.transaction, rows.speaker, message, rows.now);
   auto& counts = message.state == Waiting::parked ? rows.tally.parked : rows.tally.retries;
   ++counts[message.reason_class];
+}
+
+void put_off_timed(JobRows& rows, const RetryPolicy& retry, WaitingMessage message, const Job& job, Failure failure,
+                   const telemetry::Log& log) {
+  failure.step = message.step;
+  put_off_message(rows, retry, message, job, std::move(failure), log);
+  // A timer that has had its turn leaves its stream, so that a failing reminder does not hold up the expiry.
+  rows.remove_pending({timer_queue, message.message_id});
+  message.stream = {};
+  message.version = 0;
+  rows.transaction.pending().put_waiting(timer_queue, std::span(&message, 1));
+  rows.pending[{timer_queue, message.message_id}] = message;
+}
+
+bool is_as_polled(JobRows& rows, const WaitingMessage& polled, const Job& job) {
+  const auto& row = rows.find_pending({timer_queue, polled.message_id});
+  if (!row || row->state == Waiting::parked || row->waits_for == WaitsFor::removal) return false;
+  if (row->attempts != polled.attempts || row->stuck != polled.stuck) return false;
+  // A wait moves the due time without counting an attempt. A step that has run meanwhile is still recorded.
+  return !job.needs_run() || row->due_at <= std::max(polled.due_at, rows.now);
 }
 
 void finish_message(JobRows& rows, const std::string& queue, const WaitingMessage& message, const Job& job,

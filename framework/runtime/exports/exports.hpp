@@ -14,8 +14,8 @@ namespace quadrille::runtime {
 /// Stored webhooks wait there too; see NoticeIntake.
 [[nodiscard]] inline std::string notice_queue(const std::string& participant) { return participant + "/notices"; }
 /// The consumer names of a participant's pending messages.
-[[nodiscard]] inline std::array<std::string, 3> queues_of(const std::string& participant) {
-  return {participant, export_queue(participant), notice_queue(participant)};
+[[nodiscard]] inline std::array<std::string, 4> queues_of(const std::string& participant) {
+  return {participant, export_queue(participant), notice_queue(participant), timer_queue};
 }
 
 /// The `Nats-Msg-Id` of an event's copy.

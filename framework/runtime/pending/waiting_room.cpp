@@ -12,21 +12,33 @@
 
 namespace quadrille::runtime {
 
+void WaitingRoom::submit(std::vector<JobPtr> jobs) {
+  polled_.add(jobs);
+  engine_.submit(std::move(jobs));
+}
+
+bool WaitingRoom::poll_timers() {
+  const auto& context = engine_.context();
+  if (context.store.outlook().next_pending > context.clock.now()) return false;
+  room_.clear();  // like notices, they wait for their limits in the engine
+  others_steps_.clear();
+  auto due = take_due(timer_queue, polled_.snapshot());
+  if (due.empty()) return false;
+  submit(makers_.timers(*this, std::move(due)));
+  return true;
+}
+
 bool WaitingRoom::poll(Share share) {
   const auto& context = engine_.context();
   if (context.store.outlook().next_pending > context.clock.now()) return false;
   room_.clear();  // notices wait for their limits in the engine, which keeps the order of an aggregate across steps
   others_steps_.clear();
   const auto running = polled_.snapshot();
-  const auto submit = [this](std::vector<JobPtr> jobs) {
-    polled_.add(jobs);
-    engine_.submit(std::move(jobs));
-  };
   std::vector<WaitingMessage> notices;
   if (!engine_.settings().notice_steps.empty() || context.clock.steady() >= next_notices_) {
     next_notices_ = context.clock.steady() + std::chrono::minutes(1);  // only another version can have stored any
     notices = take_due(notice_queue(context.part.name()), running);
-    if (!notices.empty()) submit(notice_jobs_(*this, notices));
+    if (!notices.empty()) submit(makers_.notices(*this, notices));
   }
   room_ = engine_.room_for_backlog();
   for (const auto& [step, limit] : engine_.settings().step_limits)

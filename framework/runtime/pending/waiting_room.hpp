@@ -11,16 +11,20 @@ namespace quadrille::runtime {
 /// Submits the pending messages that are due, each stream's in order. One thread polls.
 class WaitingRoom final : public JobSource {
  public:
-  /// Makes the jobs of stored notices.
-  using NoticeJobs = std::function<std::vector<JobPtr>(JobSource&, std::vector<WaitingMessage>)>;
-  /// What an instance takes besides the notices.
+  /// Make the jobs of the messages that belong to no partition.
+  struct JobMakers {
+    using Maker = std::function<std::vector<JobPtr>(JobSource&, std::vector<WaitingMessage>)>;
+    Maker notices;
+    Maker timers;
+  };
+  /// What an instance takes besides those.
   enum class Share : std::uint8_t {
     none,
     unlimited,  ///< it has no partition, and so no share of a total rate
     all,
   };
 
-  WaitingRoom(Engine& engine, Beginning& beginning, const RetryPolicy& retry, NoticeJobs notice_jobs)
+  WaitingRoom(Engine& engine, Beginning& beginning, const RetryPolicy& retry, JobMakers makers)
       : JobSource({.label = "waiting",
                    .before_commit = FaultPoint::waiting_recorded,
                    .after_commit = FaultPoint::waiting_over,
@@ -28,12 +32,14 @@ class WaitingRoom final : public JobSource {
         engine_(engine),
         beginning_(beginning),
         retry_(retry),
-        notice_jobs_(std::move(notice_jobs)),
+        makers_(std::move(makers)),
         abilities_(abilities_of(engine.context().part)),
         started_at_(engine.context().clock.now()) {}
 
   /// False if nothing new was due. Throws what the store throws.
   bool poll(Share share);
+  /// The same for `timer_queue`.
+  bool poll_timers();
   /// Takes the messages out of the engine that hold up their stream while a call on their aggregate is running. The
   /// next poll records their waits. The caller stores the returned deliveries as pending. Throws like poll().
   [[nodiscard]] std::vector<JobPtr> withdraw_waiting_for_calls();
@@ -42,6 +48,7 @@ class WaitingRoom final : public JobSource {
   [[nodiscard]] const std::vector<std::string>& abilities() const { return abilities_; }
 
  private:
+  void submit(std::vector<JobPtr> jobs);
   [[nodiscard]] std::vector<WaitingMessage> take_due(const std::string& queue,
                                                      const std::map<std::string, std::string>& running);
   [[nodiscard]] std::vector<JobPtr> jobs_for(std::vector<WaitingMessage> due,
@@ -59,7 +66,7 @@ class WaitingRoom final : public JobSource {
   Engine& engine_;
   Beginning& beginning_;
   const RetryPolicy& retry_;
-  const NoticeJobs notice_jobs_;
+  const JobMakers makers_;
   const std::vector<std::string> abilities_;
   const TimePoint started_at_;
   PolledJobs polled_;

@@ -49,9 +49,10 @@ Loops::Loops(const Part& part, const Ports& ports, const telemetry::Log& log, te
                                    .catches_up = settings_.catches_up});
   commands_.emplace(*engine_, settings_.retry);
   notices_.emplace(*engine_, *commands_, settings_.retry, [this] { dispatcher_->wake(); });
+  timers_.emplace(*engine_, settings_.retry);
   dispatcher_.emplace(*engine_, broker, settings_.retry, settings_.poll, settings_.layout,
-                      std::bind_front(&NoticeIntake::jobs_for, &*notices_));
-  sweeper_.emplace(*engine_, *dispatcher_, settings_.retry, Sweeper::Settings{});
+                      WaitingRoom::JobMakers{std::bind_front(&NoticeIntake::jobs_for, &*notices_), std::bind_front(&DueTimers::jobs_for, &*timers_)});
+  sweeper_.emplace(*engine_, *dispatcher_);
   housekeeper_.emplace(*engine_, source, notices_->health());
 }
 

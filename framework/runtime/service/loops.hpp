@@ -14,6 +14,7 @@
 #include "runtime/service/housekeeper.hpp"
 #include "runtime/steps/part.hpp"
 #include "runtime/steps/retry_policy.hpp"
+#include "runtime/timers/due_timers.hpp"
 #include "runtime/timers/sweeper.hpp"
 #include "telemetry/instruments.hpp"
 #include "telemetry/log.hpp"
@@ -82,6 +83,7 @@ class Loops {
   std::optional<Engine> engine_;
   std::optional<CommandRunner> commands_;
   std::optional<NoticeIntake> notices_;
+  std::optional<DueTimers> timers_;
   std::optional<Dispatcher> dispatcher_;
   std::optional<Sweeper> sweeper_;
   std::optional<Housekeeper> housekeeper_;

@@ -66,7 +66,7 @@ class StepDatabase {
   /// Commits before the step's transaction does, where the step can outlive that transaction.
   [[nodiscard]] virtual CallRecord start_call(const CallStart& start) {
     CallRecord stored;
-    use([&](Transaction& transaction) { stored = start.write(transaction.calls(), transaction.deadlines()); });
+    use([&](Transaction& transaction) { stored = start.write(transaction.calls(), transaction.pending()); });
     return stored;
   }
 };

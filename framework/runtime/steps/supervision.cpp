@@ -7,6 +7,7 @@
 #include "core/trace_context.hpp"
 #include "core/utf8.hpp"
 #include "core/uuid.hpp"
+#include "core/withdrawal.hpp"
 #include "quadrille/error.hpp"
 #include "runtime/common/import_headers.hpp"
 
@@ -66,11 +67,14 @@ std::string shown_error(const std::string& reason) {
 std::optional<StuckStep> stuck_step(const WaitingMessage& message) {
   try {
     const bool imported = is_import(message.message);
-    auto cause =
-        imported ? Event{.saga_id = import_label(message.message, import_saga_header)} : to_event(message.message);
+    Event cause;
+    if (imported)
+      cause.saga_id = import_label(message.message, import_saga_header);
+    else
+      cause = message.is_timed() ? cause_of(timer_in(message)) : to_event(message.message);
     if (cause.stream.category == context || (imported && cause.saga_id.empty())) return std::nullopt;
     return StuckStep{.message_id = message.message_id,
-                     .step = message.step,
+                     .step = shown_step(message),
                      .cause = std::move(cause),
                      .reason_class = message.reason_class,
                      .reason = message.reason,
@@ -82,18 +86,18 @@ std::optional<StuckStep> stuck_step(const WaitingMessage& message) {
   }
 }
 
-StuckStep stuck_step(const Deadline& deadline) {
-  StuckStep stuck;
-  stuck.message_id = deadline.id;
-  stuck.by_timer = true;
-  stuck.step = deadline.step;
-  stuck.attempts = deadline.attempts;
-  stuck.cause.id = deadline.causation_id;
-  stuck.cause.type = v1::Timer::descriptor()->full_name();
-  stuck.cause.saga_id = deadline.saga_id;
-  stuck.cause.hops = deadline.hops;
-  stuck.cause.traceparent = deadline.traceparent;
-  return stuck;
+Event cause_of(const Deadline& timer) {
+  Event cause;
+  cause.id = timer.causation_id;
+  cause.type = v1::Timer::descriptor()->full_name();
+  cause.saga_id = timer.saga_id;
+  cause.hops = timer.hops;
+  cause.traceparent = timer.traceparent;
+  return cause;
+}
+
+std::string shown_step(const WaitingMessage& message) {
+  return message.kind == PendingKind::withdrawal ? withdrawal_of(message.step) : message.step;
 }
 
 void say_stuck(Transaction& transaction, const Speaker& speaker, const StuckStep& stuck, TimePoint now) {

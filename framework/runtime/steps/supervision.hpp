@@ -19,7 +19,7 @@ struct Speaker {
 /// A step that does not get on with its saga.
 struct StuckStep {
   std::string message_id;  ///< or what else tells it from others, such as the deadline's id
-  bool by_timer = false;   ///< no message waits that a person could retry: a timer tries it on
+  bool by_timer = false;   ///< no message waits that a person could retry: an orchestrator's timer tries it on
   std::string step;
   Event cause;  ///< id, type, saga, hops and trace of what started the step
   ReasonClass reason_class = ReasonClass::technical;
@@ -31,8 +31,10 @@ struct StuckStep {
 /// Empty where the message does not say which saga it belongs to, and where it is itself what the framework says of a
 /// stuck step: who hears that and fails would be told of its own failure, and fail again, for ever.
 [[nodiscard]] std::optional<StuckStep> stuck_step(const WaitingMessage& message);
-/// A timer step that fails.
-[[nodiscard]] StuckStep stuck_step(const Deadline& deadline);
+/// What has started a timer's step.
+[[nodiscard]] Event cause_of(const Deadline& timer);
+/// The name under which people see the message's step.
+[[nodiscard]] std::string shown_step(const WaitingMessage& message);
 
 /// Records StepStuck in the transaction that parks the message, through the outbox like any other event. Its stream is
 /// the message's own, so that no version of a business stream is used up.

@@ -4,9 +4,9 @@
 #include "core/key.hpp"
 #include "core/scope.hpp"
 #include "core/time_text.hpp"
+#include "core/uuid.hpp"
 #include "runtime/exports/exports.hpp"
 #include "runtime/webhooks/notice_order.hpp"
-#include "runtime/webhooks/stored_notice.hpp"
 
 #include <algorithm>
 
@@ -17,15 +17,14 @@ bool is_cancellation_by_operator(const Deadline& timer) {
   return !Scope::of(timer.traceparent).operator_reason().empty();
 }
 
-bool notice_goes_before(const WaitingMessage& notice, const Deadline& timer, const std::string& aggregate,
-                        const WorkBeforeTimers& work) {
-  // Until its first try, a notice may be for any aggregate.
-  const bool may_be_for_aggregate = notice.aggregate.empty() ? notice.is_untried() : notice.aggregate == aggregate;
-  if (!may_be_for_aggregate || !may_concern_saga(notice, timer.saga_id)) return false;
-  if (!notice.keeps_its_place() || work.calling_jobs.contains(timer.id)) return false;
-  if (NoticeTerms(notice).received_at > timer.due_at) return false;
+/// Follows the version of a notice that has arrived in the same microsecond.
+std::uint64_t arrival_of(const Deadline& timer) {
+  return static_cast<std::uint64_t>(std::max(timer.due_at, TimePoint{}).time_since_epoch().count()) + 1;
+}
+
+bool notice_goes_before(const WaitingMessage& notice, const Deadline& timer, const PlaceInLine& place) {
   // An operator may be cancelling the saga because of the very call or outage for which the notice waits.
-  return notice.is_untried() || !is_cancellation_by_operator(timer);
+  return is_ahead(notice, place) && (notice.is_untried() || !is_cancellation_by_operator(timer));
 }
 
 bool message_goes_before(const WaitingMessage& message, const Deadline& timer, const std::string& aggregate,
@@ -38,22 +37,30 @@ bool message_goes_before(const WaitingMessage& message, const Deadline& timer, c
     if (sent_at > timer.due_at) return false;
   }
   if (message.saga_id == timer.saga_id && futile.contains({timer.step, message.step})) return false;
-  // A timer that has run may have an open call, for which the message waits. An operator does not wait for a backlog.
-  return timer.attempts == 0 && !is_cancellation_by_operator(timer);
+  return !is_cancellation_by_operator(timer);  // an operator does not wait for a backlog
 }
 
 }  // namespace
 
-std::optional<TimerHold> what_holds(const Deadline& timer, TimePoint received_until, const WorkBeforeTimers& work,
-                                    const FutileWaits& futile) {
-  const auto aggregate = index_key(timer.key);
+const WaitingMessage* what_holds(const Deadline& timer, const WorkBeforeTimers& work, const FutileWaits& futile) {
+  if (work.calling_jobs.contains(timer.id)) return nullptr;  // the others may be waiting for its call
+  const PlaceInLine place{index_key(timer.key), timer.saga_id, arrival_of(timer)};
   for (const auto& message : work.messages) {
     const bool goes_before = message.kind == PendingKind::notice
-                                 ? notice_goes_before(message, timer, aggregate, work)
-                                 : message_goes_before(message, timer, aggregate, futile);
-    if (goes_before) return TimerHold{&message};
+                                 ? notice_goes_before(message, timer, place)
+                                 : message_goes_before(message, timer, place.aggregate, futile);
+    if (goes_before) return &message;
   }
-  return timer.due_at > received_until ? std::optional(TimerHold{}) : std::nullopt;
+  return nullptr;
+}
+
+WaitingMessage due_timer(const Deadline& timer, TimePoint now) {
+  auto message = pending_timer(timer, PendingKind::timer, now);
+  if (is_cancellation_by_operator(timer)) return message;
+  message.stream = {"timer",
+                    name_uuid(timer.saga_id + "\n" + timer.key + "\n" + Scope::of(timer.traceparent).item_text())};
+  message.version = arrival_of(timer);
+  return message;
 }
 
 WorkBeforeTimers work_before(std::span<const Deadline> timers, Transaction& transaction, const std::string& participant,
@@ -71,8 +78,8 @@ WorkBeforeTimers work_before(std::span<const Deadline> timers, Transaction& tran
   const std::vector<std::string> aggregates(distinct_aggregates.begin(), distinct_aggregates.end());
   WorkBeforeTimers work{transaction.pending().untried(participant, sagas, keys, abilities)};
   auto notices = transaction.pending().notices_in_line(notice_queue(participant), aggregates, INT32_MAX);
-  if (notices.empty()) return work;
   std::ranges::move(notices, std::back_inserter(work.messages));
+  if (work.messages.empty()) return work;
   work.calling_jobs = jobs_with_standing_calls(transaction.calls().of_jobs(aggregates, {}));
   return work;
 }

@@ -1,6 +1,9 @@
 #include "runtime/waits/withdrawals.hpp"
 
 #include "contract/later_results.hpp"
+#include "core/utf8.hpp"
+#include "core/uuid.hpp"
+#include "core/withdrawal.hpp"
 #include "runtime/steps/personal_text.hpp"
 
 #include <algorithm>
@@ -33,13 +36,15 @@ bool lacks_reference(const PlannedStep& finisher, const google::protobuf::Messag
   return !finisher.correlation.empty() && string_field(pending, finisher.correlation).empty();
 }
 
-Deadline timer_for(const PlannedStep& finisher, const history::Fact& pending, const Cause& cause) {
-  return {.id = withdrawal_timer_id(pending.id),
-          .step = withdrawal_of(finisher.declared->finishes),
-          .key = cause.key,
-          .saga_id = cause.saga_id,
-          .causation_id = pending.id,
-          .traceparent = cause.traceparent};
+WaitingMessage retry_for(const PlannedStep& finisher, const history::Fact& pending, const StepCalls::Run& run) {
+  const Deadline timer{.id = name_uuid(withdrawal_of(pending.id)),
+                       .step = finisher.declared->finishes,
+                       .key = run.cause.key,
+                       .saga_id = run.cause.saga_id,
+                       .causation_id = pending.id,
+                       .traceparent = run.cause.traceparent,
+                       .due_at = run.now};
+  return pending_timer(timer, PendingKind::withdrawal, run.now);
 }
 
 }  // namespace
@@ -83,7 +88,7 @@ bool Withdrawals::confirm(const detail::StepCode& code, const Awaited& one) {
   bool is_confirmed = false;
   const auto earlier_calls = notes_.begun_calls;
   is_running_ = notes_.has_code = true;
-  calls_.withdraw(timer_for(finisher, *one.pending, run_.cause), [&] {
+  calls_.withdraw(retry_for(finisher, *one.pending, run_), [&] {
     try {
       code.withdraw(finisher.index, *event);
       is_confirmed = notes_.has_code;
@@ -116,13 +121,13 @@ void Withdrawals::withdraw(const detail::StepCode& code, const PlannedStep& fini
   const auto event = run_.part.parse(pending.type->name, pending.payload);
   Try current{.pending = pending,
               .event = *event,
-              .timer = timer_for(finisher, pending, cause),
+              .retry = retry_for(finisher, pending, run_),
               .lacks_reference = lacks_reference(finisher, *event),
               .earlier_calls = notes_.begun_calls};
   // The first try runs within another step, which commits even if the try's own changes are undone.
   if (!cause.withdraws) run_.database.begin_tentative();
   is_running_ = true;
-  calls_.withdraw(current.timer, [&] {
+  calls_.withdraw(current.retry, [&] {
     try {
       code.withdraw(finisher.index, *event);
       return StepCalls::Withdrawn::done;
@@ -141,7 +146,7 @@ StepCalls::Withdrawn Withdrawals::after_error(const std::exception& error, Try& 
   const auto* known = dynamic_cast<const Error*>(&error);
   const bool has_asked_provider = notes_.begun_calls > current.earlier_calls;
   const bool is_refused = is_final(known) && (has_asked_provider || current.lacks_reference);
-  if (cause.withdraws && !is_refused) throw;  // its timer tries again
+  if (cause.withdraws && !is_refused) throw;  // the retry policy takes over
   // No one has to look after the refusal if the success has arrived, or if the lost call is listed already.
   if (is_refused && (cause.is_paid || current.lacks_reference)) return done;
 
@@ -154,7 +159,10 @@ StepCalls::Withdrawn Withdrawals::after_error(const std::exception& error, Try& 
   if (is_refused) return refused;
   run_.database.discard_changes();
   was_undone_ = true;
-  current.timer.due_at = run_.now + (known == nullptr ? first_pause : std::max(first_pause, known->retry_after()));
+  current.retry.attempts = 1;
+  current.retry.waits_for = WaitsFor::retry;
+  current.retry.reason = to_text(without_personal(error.what(), current.event));
+  current.retry.due_at = run_.now + (known == nullptr ? first_pause : std::max(first_pause, known->retry_after()));
   return later;
 }
 

@@ -11,7 +11,7 @@
 namespace quadrille::runtime {
 
 /// Withdraws what a step waits for, within one run of another step. The step that ends the wait makes the first try,
-/// and a timer makes the others, so that the saga ends on time.
+/// and a pending message makes the others, so that the saga ends on time.
 class Withdrawals {
  public:
   /// Everything outlives this object. `runner` writes the step's log.
@@ -26,7 +26,7 @@ class Withdrawals {
   [[nodiscard]] bool after_rival(const detail::StepCode& code, const google::protobuf::Message& outcome);
   /// The run may end a wait for something irreversible, such as a payout.
   [[nodiscard]] bool needs_confirmation() const;
-  /// The run of the timer.
+  /// The run of that pending message.
   void retry(const detail::StepCode& code);
 
   [[nodiscard]] bool is_running() const { return is_running_; }
@@ -37,7 +37,7 @@ class Withdrawals {
   struct Try {
     const history::Fact& pending;
     const google::protobuf::Message& event;  ///< of that fact
-    Deadline timer;                          ///< makes the next try
+    WaitingMessage retry;                    ///< makes the next try
     bool lacks_reference = false;            ///< the waiting step has lost the answer that had the provider's reference
     std::size_t earlier_calls = 0;           ///< RunNotes::begun_calls before the try
   };

@@ -21,11 +21,6 @@ CommandRequest request_of(const NoticeTry& notice) {
   return request;
 }
 
-CommandJob::NoticeRow row_of(const NoticeTry& notice) {
-  const auto& message = notice.message;
-  return {.id = message.message_id, .is_retried_by_operator = message.stuck && message.attempts == 0};
-}
-
 void store_notice(JobRows& rows, NoticeTry& notice, const WaitingMessage& row) {
   std::erase_if(rows.new_notices, [&](const auto& other) { return other.message_id == row.message_id; });
   rows.pending[notice.name()] = rows.new_notices.emplace_back(row);
@@ -124,7 +119,7 @@ void NoticeTry::report() const {
 
 NoticeJob::NoticeJob(JobSource& its_source, const NoticeTry& notice, const std::string& key)
     : CommandJob(its_source, notice.context, notice.retry, notice.context.part.step(notice.message.step), key,
-                 command_of(notice), request_of(notice), row_of(notice)),
+                 command_of(notice), request_of(notice), &notice.message),
       notice_(notice) {
   notice_.message.aggregate = index_key(key);
 }

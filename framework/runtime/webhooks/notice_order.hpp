@@ -11,9 +11,15 @@
 /// (WaitingMessage::keeps_its_place()), and the later notices and timers of its aggregate follow it.
 namespace quadrille::runtime {
 
-/// On a shared aggregate, one saga's notice may wait for an operator, and must not stop the other sagas meanwhile.
-/// A saga that is not known yet is empty, and may be any.
-[[nodiscard]] bool may_concern_saga(const WaitingMessage& notice, const std::string& saga_id);
+/// Where a notice or a timer stands among the notices of its aggregate.
+struct PlaceInLine {
+  std::string aggregate;
+  std::string saga_id;        ///< empty if it is not known yet
+  std::uint64_t arrival = 0;  ///< a notice's version, or the time at which a timer fell due
+};
+
+/// The rule of the line, for notices and timers alike: whether `notice` runs before the work in that place.
+[[nodiscard]] bool is_ahead(const WaitingMessage& notice, const PlaceInLine& place);
 
 /// The jobs that have made a call, and have not committed. They follow no notice, because a notice may be waiting for
 /// that very call.

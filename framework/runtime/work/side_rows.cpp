@@ -9,6 +9,7 @@ void SideRows::add(const SideRows& later) {
   ended_sagas.insert(ended_sagas.end(), later.ended_sagas.begin(), later.ended_sagas.end());
   ended_holders.insert(ended_holders.end(), later.ended_holders.begin(), later.ended_holders.end());
   for (const auto& [name, call] : later.calls) calls[name] = call;
+  retries.insert(retries.end(), later.retries.begin(), later.retries.end());
   exports.insert(exports.end(), later.exports.begin(), later.exports.end());
 }
 
@@ -21,6 +22,7 @@ void SideRows::write(const Part& part, Transaction& transaction, TimePoint now) 
   if (!records.empty()) transaction.calls().put(records);
   if (!ended_sagas.empty()) transaction.calls().shorten(ended_sagas, now + call_retention);
   if (!ended_holders.empty()) transaction.quantities().shorten(ended_holders, now + for_late_compensations);
+  if (!retries.empty()) transaction.pending().add_waiting(timer_queue, retries);
   if (!exports.empty()) transaction.pending().put_waiting(export_queue(part.name()), exports);
 }
 

@@ -11,6 +11,7 @@ struct SideRows {
   std::vector<std::string> ended_sagas;
   std::vector<std::string> ended_holders;  ///< those of them that may have left holds
   CallsByName calls;
+  std::vector<WaitingMessage> retries;  ///< of withdrawals and commands
   std::vector<WaitingMessage> exports;
 
   void add(const SideRows& later);

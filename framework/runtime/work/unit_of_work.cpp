@@ -88,7 +88,7 @@ Decision UnitOfWork::take_decision() {
 
 SideRows UnitOfWork::take_rows() {
   for (const auto& owed : journal_.withdrawals)
-    if (owed.is_retried) rows_.timers.armed.push_back(owed.timer);
+    if (owed.is_retried) rows_.retries.push_back(owed.retry);
   rows_.calls.merge(journal_.conclude(now_));
   return std::exchange(rows_, {});
 }

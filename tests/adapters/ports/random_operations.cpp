@@ -1,7 +1,6 @@
 #include "adapters/ports/random_operations.hpp"
 
 #include "adapters/ports/random_rows.hpp"
-#include "core/cancelled_timer.hpp"
 
 namespace quadrille {
 namespace random_operations {
@@ -209,7 +208,6 @@ std::string start_batch(RandomRows& draw, Transaction& transaction) {
   const auto reacts = draw.some_of(draw.types);
   const auto keys = draw.few_of(draw.keys);
   const auto commands = draw.few_of(draw.jobs);
-  const auto timers = draw.few_of(draw.timer_ids);
   const auto requests = draw.some_of(draw.requests);
   std::vector<PendingName> pending;
   for (const auto& id : draw.few_of(draw.message_ids)) pending.emplace_back(RandomRows::participant, id);
@@ -217,13 +215,12 @@ std::string start_batch(RandomRows& draw, Transaction& transaction) {
   const auto notice_streams = draw.some_of(draw.streams);
   const auto notice_aggregates = draw.some_of(draw.keys);
   const auto start = transaction.start_batch({leases, "one", RandomRows::participant, deliveries, heard, aggregates,
-                                              shape, reacts, keys, commands, timers, requests, pending, whole_streams,
+                                              shape, reacts, keys, commands, requests, pending, whole_streams,
                                               RandomRows::notices, notice_streams, notice_aggregates});
   // The caller has to roll back, because PostgreSQL has claimed the messages all the same.
   if (!start.leases_held) throw Error(Disposition::retry, "the leases are not held");
-  return Text::fields(start.claimed, start.applied, start.waiting, start.histories, start.calls,
-                      Text::in_any_order(start.timers), start.responses, start.pending, start.first_pages,
-                      start.oldest_notices, without_payloads(start.notices_in_line));
+  return Text::fields(start.claimed, start.applied, start.waiting, start.histories, start.calls, start.responses,
+                      start.pending, start.first_pages, start.oldest_notices, without_payloads(start.notices_in_line));
 }
 
 Area inbox_area() {
@@ -329,8 +326,17 @@ Area timer_area() {
          transaction.deadlines().arm(std::vector{draw.timer(), draw.timer()});
          return std::string();
        }},
-      {"put_off", [](RandomRows& draw,
-                     Transaction& transaction) { return Text::of(transaction.deadlines().put_off(draw.timer())); }},
+      {"add pending timers",
+       [](RandomRows& draw, Transaction& transaction) {
+         const auto kind = draw.one_in(3) ? PendingKind::withdrawal : PendingKind::timer;
+         transaction.pending().add_waiting(timer_queue, std::vector{pending_timer(draw.timer(), kind, draw.time())});
+         return std::string();
+       }},
+      {"remove pending timers",
+       [](RandomRows& draw, Transaction& transaction) {
+         transaction.pending().remove_waiting(timer_queue, draw.few_of(draw.timer_ids));
+         return std::string();
+       }},
       {"remove timers",
        [](RandomRows& draw, Transaction& transaction) {
          for (const auto& id : draw.few_of(draw.timer_ids)) transaction.deadlines().remove(id);
@@ -343,23 +349,22 @@ Area timer_area() {
        }},
       {"hurry",
        [](RandomRows& draw, Transaction& transaction) {
-         return Text::in_any_order(transaction.deadlines().hurry(draw.one_of(draw.sagas), draw.one_of(draw.steps),
-                                                                 draw.time(), draw.number(0, 1)));
+         return Text::in_any_order(
+             transaction.deadlines().hurry(draw.one_of(draw.sagas), draw.one_of(draw.steps), draw.time()));
        }},
   };
   area.reads = {
       {"take due timers",
        [](RandomRows& draw, Transaction& transaction) {
          const auto now = draw.time();
-         const auto steps = draw.some_of(Names{"Charge", "Ship", std::string(cancelled_timer_prefix) + "Ship"});
-         const auto from = draw.one_in(2) ? TimePoint{} : draw.time();
+         const auto steps = draw.some_of(Names{"Charge", "Ship"});
          auto& timers = transaction.deadlines();
-         return Text::fields(Text::column(timers.take_due(now, draw.page(), steps, from), &Deadline::due_at),
-                             Text::in_any_order(timers.take_due(now, no_limit, steps, from)));
+         return Text::fields(Text::column(timers.take_due(now, draw.page(), steps), &Deadline::due_at),
+                             Text::in_any_order(timers.take_due(now, no_limit, steps)));
        }},
-      {"find timers",
-       [](RandomRows& draw, Transaction& transaction) {
-         return Text::in_any_order(transaction.deadlines().find(draw.some_of(draw.timer_ids)));
+      {"pending timers",
+       [](RandomRows& /*draw*/, Transaction& transaction) {
+         return Text::in_any_order(transaction.pending().look(timer_queue, {}, no_limit));
        }},
       {"armed",
        [](RandomRows& draw, Transaction& transaction) {
@@ -427,7 +432,7 @@ Area call_area() {
          CallStart start{draw.call(draw.one_of(draw.call_names)), draw.noted(draw.one_in(3))};
          for (const auto& name : draw.few_of(draw.call_names))
            if (name != start.record.name) start.earlier.push_back(draw.call(name));
-         if (draw.one_in(2)) start.timer = draw.timer();
+         if (draw.one_in(2)) start.retry = pending_timer(draw.timer(), PendingKind::command, draw.time());
          return Text::of(store.start_call(start));
        }},
       {"maintain",

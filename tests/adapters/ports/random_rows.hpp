@@ -106,9 +106,9 @@ class RandomRows {
                           .saga_id = any(sagas),
                           .causation_id = text(),
                           .hops = below(9),
-                          .traceparent = any({"trace", "trace item=1", "trace item=2"}),
-                          .due_at = any_time(),
-                          .attempts = below(3)});
+                          .traceparent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01" +
+                                         std::string(any({"", " item=1", " item=2"})),
+                          .due_at = any_time()});
   }
   TimerChange timer_change() {
     TimerChange change{any(steps), any(keys), one_in(2) ? "" : any(sagas), any({"", "", "item=1"}), {}};

@@ -74,8 +74,8 @@ struct RowText {
     return "\n  " + fields(row.message_id, row.stream, row.version, row.kind, row.left_type, row.state, row.attempts,
                            row.stuck, row.waits_for, row.step, row.saga_id, row.aggregate, row.due_at,
                            row.first_failed_at, row.reason, row.reason_class, row.sequence, row.item.fan_out,
-                           row.item.number, row.awaited, row.needs_settlement, row.message.subject, row.message.headers,
-                           row.message.payload);
+                           row.item.number, row.awaited, row.needs_settlement, row.moved_to, row.message.subject,
+                           row.message.headers, row.message.payload);
   }
   static std::string of(const PassedMessage& row) {
     return fields(row.kind, row.saga_id, row.aggregate, row.item.fan_out, row.item.number);
@@ -85,7 +85,7 @@ struct RowText {
   }
   static std::string of(const Deadline& timer) {
     return "\n  " + fields(timer.id, timer.step, timer.key, timer.saga_id, timer.causation_id, timer.hops,
-                           timer.traceparent, timer.due_at, timer.attempts);
+                           timer.traceparent, timer.due_at);
   }
   static std::string of(const TimerChange& change) {
     return fields(change.step, change.key, change.saga_id, change.item, change.due_at);

@@ -102,20 +102,22 @@ TEST_P(StoreContract, HandsOutDeadlinesThatAreDueOldestFirst) {
   EXPECT_EQ(due[1].due_at, now);
 }
 
-TEST_P(StoreContract, MakesACancelledTimerThatHasFailedDueUnderAnotherName) {
-  auto failed = deadline("A", now + hours(1));
-  commit([&](Transaction& transaction) {
-    transaction.deadlines().arm(std::vector{failed, deadline("A", now)});
-    failed.attempts = 12;
-    EXPECT_TRUE(transaction.deadlines().put_off(failed));
-  });
-  const std::vector<TimerChange> twice(2, {"A", "key", "saga", "", {}});
-  for (int i = 0; i < 2; ++i) commit([&](Transaction& transaction) { transaction.deadlines().change(twice); });
-  const auto due = store().begin()->deadlines().take_due(now, 10);
-  ASSERT_EQ(due.size(), 1U);
-  EXPECT_EQ(due[0].id, failed.id);
-  EXPECT_EQ(due[0].step, "cancelled A");
-  EXPECT_EQ(due[0].attempts, 12U);
+TEST_P(StoreContract, MovesAndCancelsATimerThatIsPending) {
+  auto parked = pending_timer(deadline("A", now + hours(1)), PendingKind::timer, now);
+  parked.state = Waiting::parked;
+  const auto withdrawal = pending_timer(deadline("A", now + hours(1)), PendingKind::withdrawal, now);
+  commit([&](Transaction& transaction) { transaction.pending().add_waiting(timer_queue, std::vector{parked, withdrawal}); });
+  const auto after_change = [&](std::optional<TimePoint> due_at) {
+    commit([&](Transaction& other) { other.deadlines().change(std::vector{TimerChange{"A", "key", "saga", "", due_at}}); });
+    const auto due = store().begin()->pending().take_due(timer_queue, now, 10);
+    EXPECT_EQ(due.size(), 1U);
+    EXPECT_EQ(due.at(0).message_id, parked.message_id);
+    EXPECT_EQ(due.at(0).waits_for, WaitsFor::removal);
+    return due.at(0).moved_to;
+  };
+  EXPECT_EQ(after_change(now + hours(2)), now + hours(2));
+  EXPECT_EQ(after_change(std::nullopt), std::nullopt);
+  EXPECT_EQ(after_change(now + hours(3)), std::nullopt) << "a move does not arm a cancelled timer again";
 }
 
 TEST_P(StoreContract, KeepsTheFirstArrivalAndTheFirstCorrelation) {

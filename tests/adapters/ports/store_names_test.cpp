@@ -37,7 +37,7 @@ TEST_P(StoreContract, KeepsHostileNamesOfStreamsSagasAndMessages) {
 }
 
 TEST_P(StoreContract, KeepsHostileNamesOfWhatIsHeldArmedAndAsked) {
-  const Deadline deadline{new_uuid(), hostile, hostile, hostile, hostile, 1, "", now, 0};
+  const Deadline deadline{new_uuid(), hostile, hostile, hostile, hostile, 1, "", now};
   commit([&](Transaction& transaction) {
     transaction.deadlines().arm(std::span(&deadline, 1));
     EXPECT_TRUE(transaction.quantities().add(hostile, 5));

@@ -60,7 +60,8 @@ class Growth : public ::testing::TestWithParam<Vacuumed> {
       const std::vector<std::string> steps{"Late", "Never"};
       EXPECT_EQ(later->events().load_rest(rests, "shape").size(), 1U);
       EXPECT_EQ(later->deadlines().armed(key, 10).size(), 1U);
-      EXPECT_EQ(later->deadlines().hurry(key, "Late", now, 0).size(), 1U);
+      EXPECT_EQ(later->deadlines().hurry(key, "Late", now).size(), 1U);
+      later->deadlines().change(std::vector{TimerChange{"Late", key, key, "", now}});
       EXPECT_TRUE(later->events().find(std::vector{new_uuid()}).empty());
       EXPECT_TRUE(later->calls().of_jobs(std::vector{key}, std::vector{key}).empty());
       later->calls().shorten(std::vector{key}, now);
@@ -106,6 +107,11 @@ class Growth : public ::testing::TestWithParam<Vacuumed> {
           "'g' || "
           "g, 1, '', 1, now() + interval '1 day', '', '', '', 'g' || g, " +
           kind + ", 'event'" + series);
+    as_owner(
+        "INSERT INTO quadrille.waiting (consumer, message_id, category, key, version, state, reason, attempts, due_at, "
+        "subject, headers, payload, kind, step, aggregate) SELECT '/timers', gen_random_uuid(), '', '', 0, 1, '', 1, "
+        "now() + interval '1 day', '', '', '', 'timer', 'Late', 'g' || g" +
+        series);
     as_owner(
         "INSERT INTO quadrille.deadlines (id, step, key, saga_id, causation_id, hops, traceparent, due_at) SELECT "
         "gen_random_uuid(), 'Late', 'g' || g, 'g' || g, '', 0, '', now() + interval '1 day'" +

@@ -37,15 +37,13 @@ TEST_F(Outlooks, ShowOwnCommitsAtOnceAndOthersAfterASurvey) {
   const Deadline later{.id = new_uuid(), .step = "Later", .due_at = now_ + 5h};
   for (const auto& write : std::vector<std::function<void(Deadlines&)>>{
            [&](Deadlines& all) { all.arm(std::vector{timer, later}); },
-           [&](Deadlines& all) { EXPECT_TRUE(all.put_off(timer)); },
            [&](Deadlines& all) { all.change(std::vector{TimerChange{"Late", "a", "", "", timer.due_at}}); },
-           [&](Deadlines& all) { EXPECT_EQ(all.hurry("saga", "Late", timer.due_at, 0).size(), 1U); }}) {
+           [&](Deadlines& all) { EXPECT_EQ(all.hurry("saga", "Late", timer.due_at).size(), 1U); }}) {
     commit([&](Transaction& transaction) { write(transaction.deadlines()); });
     EXPECT_THAT(store_->outlook().next_timer, or_expired(timer.due_at));
     EXPECT_THAT(store_->outlook().next_pending, or_expired(never));
     EXPECT_EQ(surveyed().next_timer, timer.due_at);
     timer.due_at -= 2h;
-    ++timer.attempts;
   }
   EXPECT_EQ(store_->begin()->deadlines().take_due(now_, 9, std::vector<std::string>{"Late"}).size(), 1U);
 

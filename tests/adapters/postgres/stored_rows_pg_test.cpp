@@ -75,6 +75,33 @@ class StoredRows : public ::testing::Test {
   std::unique_ptr<Store> store_;
 };
 
+TEST_F(StoredRows, TimersThatHaveRunBecomePendingMessages) {
+  const std::string trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01 qdr-after=0f63ba.1";
+  const std::string id = "00000000-0000-0000-0000-00000000000";
+  given(migrations_of_format_8, R"(
+    INSERT INTO quadrille.deadlines SELECT (')" +
+                                    id + R"(' || n)::uuid, step, '100% käse', 'saga', 'cause', 3, ')" + trace + R"(',
+      now() + due::interval, attempts
+    FROM (VALUES (1, 'Remind', '1 h', 0), (2, 'Remind', '1 h', 3), (3, 'Remind', '100 years', 12), (4, 'cancelled Remind', '0', 12),
+      (5, 'Charge:withdraw', '1 s', 0), (6, 'Order:resume', '1 h', 12)) AS t (n, step, due, attempts);
+    INSERT INTO quadrille.events (id, type, source, subject, category, key, version, saga_id, causation_id, hops, contract, traceparent, payload)
+    SELECT gen_random_uuid(), 'quadrille.v1.' || type, 'till', '', 'supervision', 'till-)" +
+                                    id + R"(' || n, version, 'saga', '', 1, '', '', ''
+    FROM (VALUES (2, 1, 'StepStuck'), (2, 2, 'StepResumed'), (4, 1, 'StepStuck'), (6, 1, 'StepStuck')) AS e (n, version, type))");
+  upgrade();
+  EXPECT_EQ(rows("SELECT right(id::text, 1) FROM quadrille.deadlines"), "1\n");
+  EXPECT_EQ(rows("SELECT right(message_id, 1), kind, step, attempts, stuck, state, waits_for FROM quadrille.waiting "
+                 "ORDER BY 1"),
+            "2|timer|Remind|3|f|1|retry\n"
+            "3|timer|Remind|12|t|4|crash_fix\n"
+            "4|timer|Remind|12|t|1|removal\n"
+            "5|withdrawal|Charge|0|f|1|turn\n"
+            "6|command|Order|12|t|1|retry\n");
+  for (const auto& row : begin()->pending().look(timer_queue, {}, 9))
+    EXPECT_THAT(timer_in(row),
+                ::testing::FieldsAre(row.message_id, row.step, "100% käse", "saga", "cause", 3U, trace, ::testing::_));
+}
+
 TEST_F(StoredRows, MigrationRefusesWhileAnEarlierInstanceRuns) {
   given(migrations_of_format_8,
         "INSERT INTO quadrille.leases SELECT name, 'till-0/1a2b3c4d+s+c', 1, now() + interval '1 hour' "

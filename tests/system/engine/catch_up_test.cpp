@@ -68,7 +68,7 @@ TEST_F(CatchingUp, TimersWaitForAMessageBehindAStepLimitAndOthersPass) {
   ASSERT_TRUE(eventually([&] { return history("other") == "Opened Expired"; }));
   EXPECT_EQ(count("events WHERE type = 'tickets.Expired'"), 1);
 
-  sql("DELETE FROM quadrille.deadlines WHERE key <> 'held 1'");
+  sql("DELETE FROM quadrille.waiting WHERE kind = 'timer' AND aggregate <> 'held 1'");
   release();
   ASSERT_TRUE(eventually([&] { return history("held 1") == "Expired"; }));
   EXPECT_EQ(sql("SELECT type FROM quadrille.events ORDER BY position DESC LIMIT 1"), "tickets.Expired");

@@ -254,7 +254,7 @@ TEST_F(Interruption, CrashAfterTheTimeoutIsCounted) {
          {"QUADRILLE_STEP_LIMIT", "Expire.timeout=200ms"}});
   send("Open", "Expire:linger Expire:abort");
   fire_timers();
-  EXPECT_GE(supervise([&] { return count("deadlines WHERE due_at > now() + interval '1 year'") == 1; }), 2);
+  EXPECT_GE(supervise([&] { return count("waiting WHERE kind = 'timer' AND state = 4") == 1; }), 2);
 }
 
 TEST_F(Interruption, ExitAfterTheTimeoutIsCounted) {
@@ -263,7 +263,7 @@ TEST_F(Interruption, ExitAfterTheTimeoutIsCounted) {
          {"QUADRILLE_STEP_LIMIT", "Expire.timeout=200ms"}});
   send("Open", "Expire:linger Expire:crash");
   fire_timers();
-  EXPECT_GE(supervise([&] { return count("deadlines WHERE due_at > now() + interval '1 year'") == 1; }), 2);
+  EXPECT_GE(supervise([&] { return count("waiting WHERE kind = 'timer' AND state = 4") == 1; }), 2);
 }
 
 TEST_F(Interruption, CrashesInUpcastersAndInApplyAreCountedToo) {

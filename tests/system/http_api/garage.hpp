@@ -131,7 +131,7 @@ class LaterResults : public stall::Stall {
   }
   /// The calls that `calls list` shows, once no withdrawal is retried any more.
   std::vector<std::string> listed() {
-    EXPECT_TRUE(reads("SELECT count(*) FROM quadrille.deadlines WHERE step = 'Charge:withdraw'", "0"));
+    EXPECT_TRUE(reads("SELECT count(*) FROM quadrille.waiting WHERE kind = 'withdrawal'", "0"));
     std::vector<std::string> calls;
     for (const auto& call : store_->begin()->calls().unknown({}, 100))
       calls.push_back(call.aggregate + " " + call.step);

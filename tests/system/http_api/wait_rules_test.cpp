@@ -173,10 +173,9 @@ TEST_F(LaterResults, WithdrawalRunsToItsEndAfterTheFailureHasArrived) {
     ASSERT_TRUE(records(id, "Dropped"));
     notify(id, "failed");
     EXPECT_EQ(parked(), "");
-    EXPECT_EQ(
-        as_owner("WITH moved AS (UPDATE quadrille.deadlines SET due_at = now() WHERE step = 'Charge:withdraw' AND "
-                 "due_at > now() RETURNING 1) SELECT count(*) FROM moved"),
-        "1")
+    EXPECT_EQ(as_owner("WITH moved AS (UPDATE quadrille.waiting SET due_at = now() WHERE kind = 'withdrawal' AND "
+                       "due_at > now() RETURNING 1) SELECT count(*) FROM moved"),
+              "1")
         << "Retry-After still holds";
     EXPECT_THAT(listed(), ::testing::IsEmpty());
   }

@@ -140,8 +140,8 @@ TEST_F(RealCalls, SubmitInASnapshotNeitherOvertakesNorRepeatsACall) {
     pqxx::transaction<pqxx::isolation_level::repeatable_read> work(connection);
     saga_ids.insert(runtime.submit(in_transaction(work), "Order", fair::OrderTickets(), "3").saga_id);
     commits ? work.commit() : work.abort();
-    ASSERT_TRUE(eventually(
-        [&] { return sql("fair", "SELECT count(*) FROM quadrille.deadlines WHERE step = 'Order:resume'") == 0; }));
+    ASSERT_TRUE(
+        eventually([&] { return sql("fair", "SELECT count(*) FROM quadrille.waiting WHERE kind = 'command'") == 0; }));
     EXPECT_EQ(sql("fair", "SELECT count(*) FROM quadrille.calls WHERE stage = 2"), commits ? 0 : 1)
         << "the call of a command that was rolled back is listed";
   }
@@ -181,8 +181,8 @@ TEST_F(RealCalls, EveryCallOfASubmitThatDidNotCommitIsListed) {
   submit("committed", false);
   submit("committed", true);
   const auto listed = [&](const std::string& id) {
-    EXPECT_TRUE(eventually(
-        [&] { return sql("fair", "SELECT count(*) FROM quadrille.deadlines WHERE step = 'Order:resume'") == 0; }));
+    EXPECT_TRUE(
+        eventually([&] { return sql("fair", "SELECT count(*) FROM quadrille.waiting WHERE kind = 'command'") == 0; }));
     return sql("fair", "SELECT count(*) FROM quadrille.calls WHERE stage = 2 AND aggregate = '" + id + "'");
   };
   EXPECT_EQ(listed("busy"), 1);

@@ -59,7 +59,7 @@ TEST_F(RestoredCalls, ACommandThatWasOpenInTheBackupDoesNotRunAgain) {
   lose("nothing");
   ASSERT_TRUE(records("fair", "Invited", 1));
   restore("fair", "fair");
-  EXPECT_EQ(sql("fair", "SELECT count(*) FROM quadrille.deadlines WHERE step = 'Order:resume'"), 0);
+  EXPECT_EQ(sql("fair", "SELECT count(*) FROM quadrille.waiting WHERE kind = 'command'"), 0);
   EXPECT_EQ(sql("fair", "SELECT count(*) FROM quadrille.calls WHERE stage = 1"), 0);
   start({"fair"});
   EXPECT_TRUE(post("fair", "/Order", order).has_header("Idempotency-Replayed"));

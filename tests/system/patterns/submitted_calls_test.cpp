@@ -50,8 +50,8 @@ class SubmittedCalls : public RealCalls {
     if (commits) work.commit();
   }
   void await_timer() {
-    ASSERT_TRUE(eventually(
-        [&] { return sql("fair", "SELECT count(*) FROM quadrille.deadlines WHERE step = 'Order:resume'") == 0; }));
+    ASSERT_TRUE(
+        eventually([&] { return sql("fair", "SELECT count(*) FROM quadrille.waiting WHERE kind = 'command'") == 0; }));
   }
   bool is_listed() {
     return eventually([&] {
@@ -131,8 +131,8 @@ class ResubmittedCalls : public RealCalls {
         ::testing::HasSubstr("may have been applied, but the step no longer makes it"));
   }
   void expect_listed(std::int64_t balance = 100) {
-    ASSERT_TRUE(eventually(
-        [&] { return sql("fair", "SELECT count(*) FROM quadrille.deadlines WHERE step = 'Order:resume'") == 0; }));
+    ASSERT_TRUE(
+        eventually([&] { return sql("fair", "SELECT count(*) FROM quadrille.waiting WHERE kind = 'command'") == 0; }));
     EXPECT_EQ(provider_.balance(), balance);
     EXPECT_EQ(sql("fair", "SELECT count(*) FROM quadrille.calls WHERE step = 'Order' AND stage <> 3"), 1)
         << operate({"calls", "list", "--participant", "fair", "--format", "json"}).output;
@@ -144,8 +144,8 @@ class ResubmittedCalls : public RealCalls {
 TEST_F(ResubmittedCalls, ACommittedChargeIsNotListedIfItsTimerRunsDaysLater) {
   submit(true);
   sql("fair", "UPDATE quadrille.idempotency_keys SET expires_at = expires_at - interval '3 days'");
-  ASSERT_TRUE(eventually(
-      [&] { return sql("fair", "SELECT count(*) FROM quadrille.deadlines WHERE step = 'Order:resume'") == 0; }));
+  ASSERT_TRUE(
+      eventually([&] { return sql("fair", "SELECT count(*) FROM quadrille.waiting WHERE kind = 'command'") == 0; }));
   EXPECT_EQ(sql("fair", "SELECT count(*) FROM quadrille.calls WHERE step = 'Order' AND stage <> 3"), 0);
 }
 

@@ -228,26 +228,22 @@ TEST_F(DeskTest, RetriesAndEditsOnlyWhatCanTakeIt) {
 TEST_F(DeskTest, CancelsOneTimerStepAndSaysWhatHoldsTheOthers) {
   const auto now = time.now();
   const std::vector<Deadline> timers{
-      {.id = new_uuid(), .step = "Due", .key = "a", .saga_id = "saga-a", .due_at = now, .attempts = 2},
+      {.id = new_uuid(), .step = "Due", .key = "a", .saga_id = "saga-a", .due_at = now},
       {.id = new_uuid(), .step = "Gone", .key = "a", .saga_id = "saga-a", .due_at = now},
       {.id = new_uuid(), .step = "Later", .key = "a", .saga_id = "saga-a", .due_at = now + std::chrono::seconds(1)}};
-  write([&](Transaction& rows) {
-    rows.deadlines().arm(timers);
-    rows.deadlines().put_off(timers[0]);
-  });
+  write([&](Transaction& rows) { rows.deadlines().arm(timers); });
   EXPECT_EQ(act("cancel_timer { saga_id: 'saga-a' step: 'Gone' }"), "done");
   EXPECT_EQ(last_act(), "cancel-timer:Gone saga-a");
   const auto armed = [&] {
     std::string text;
     const auto located = answer("locate { saga_id: 'saga-a' }").located();
     for (const auto& one : located.deadline())
-      text += one.step() + std::to_string(one.attempts()) + (one.awaits_broker() ? " broker" : "") +
-              one.held_by().message_id() + ";";
+      text += one.step() + (one.awaits_broker() ? " broker" : "") + one.held_by().message_id() + ";";
     return text;
   };
-  EXPECT_EQ(armed(), "Due2 broker;Later0;");
+  EXPECT_EQ(armed(), "Due broker;Later;");
   backlog_.received_until = now;
-  EXPECT_EQ(armed(), "Due2;Later0;");
+  EXPECT_EQ(armed(), "Due;Later;");
 
   EXPECT_EQ(act("note { saga_id: 'saga-a' act: '" + std::string(200, 'x') + "' }"), "done");
   for (const auto& declared :

@@ -229,7 +229,7 @@ TEST(AnsweredPivot, HoldsUpItsRivalButNotWhatTheNextStepOfItsMessageWaitsFor) {
 TEST(ClaimInABatch, DoesNotEndTheCallOfItsMessage) {
   using quadrille::testing::World;
   struct Source : runtime::JobSource {
-    Source() : JobSource({"test", runtime::FaultPoint::timer_recorded, runtime::FaultPoint::timer_over}) {}
+    Source() : JobSource({"test", runtime::FaultPoint::waiting_recorded, runtime::FaultPoint::waiting_over}) {}
     void finished(std::span<const runtime::JobPtr>) override {}
   } source;
   const runtime::RetryPolicy retry;

@@ -138,7 +138,7 @@ TEST(CancelInALoop, MakesTheRoundTheLastOne) {
   const auto saga = world.command(make<ride::AskRide>("id: 'near'"));
   world.settle();
   quadrille::runtime::Acts acts(world.actor("dispatch").store, world.clock(), {"dispatch", ""}, {"ada", "a test"});
-  ASSERT_TRUE(acts.fire_timer(saga, "Lapse", "cancel", {{"offers", 3}}));
+  ASSERT_TRUE(acts.fire_timer(saga, "Lapse", {{"offers", 3}}));
   world.settle();
   EXPECT_EQ(world.state(saga), quadrille::history::State::cancelled);
 }

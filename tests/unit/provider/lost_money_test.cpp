@@ -156,7 +156,7 @@ using OperatorsCancellation = LostMoney;
 TEST_F(OperatorsCancellation, KeepsItsWhyFromTheClientsOfASagaWithoutCancel) {
   payment.charging = [](const OrderPlaced&, Step& step) -> ChargeResult { return step.already_recorded(); };
   shop.place("1");
-  ASSERT_TRUE(shop.acts("order").fire_timer(shop.world.recorded().front().saga_id, "Expire", "cancel"));
+  ASSERT_TRUE(shop.acts("order").fire_timer(shop.world.recorded().front().saga_id, "Expire"));
   shop.world.advance(1min);
   const auto events = shop.world.recorded();
   const auto end = std::ranges::find(events, OrderCancelled::descriptor()->full_name(), &quadrille::Event::type);

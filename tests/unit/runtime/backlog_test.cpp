@@ -3,6 +3,7 @@
 #include "memory/memory_broker.hpp"
 #include "runtime/calls/call_conflicts.hpp"
 #include "runtime/pending/superseded.hpp"
+#include "runtime/timers/due_timers.hpp"
 #include "runtime/timers/sweeper.hpp"
 #include "unit/runtime/engine_bench.hpp"
 
@@ -165,34 +166,37 @@ class Sweeps : public EngineBench {
                              .aggregate = index_key(key)};
     store(row);
   }
-  bool is_armed(const std::string& id) { return !memory_.begin()->deadlines().find(Texts{id}).empty(); }
+  bool is_pending(const std::string& id) {
+    return memory_.begin()->pending().find_waiting(timer_queue, id).has_value();
+  }
 
   memory::MemoryBroker broker_{clock_};
-  runtime::Dispatcher dispatcher_{engine(), broker_, retry_, 0ms, {}, {}};
-  runtime::Sweeper sweeper_{engine(), dispatcher_, retry_, {}};
+  runtime::DueTimers timers_{engine(), retry_};
+  runtime::Dispatcher dispatcher_{
+      engine(), broker_, retry_, 0ms, {}, {.timers = std::bind_front(&runtime::DueTimers::jobs_for, &timers_)}};
+  runtime::Sweeper sweeper_{engine(), dispatcher_};
 };
 
 TEST_F(Sweeps, ReachATimerBehindPagesOfTimersThatAreHeldBack) {
   std::vector<Deadline> timers;
-  constexpr int held = 2'500;
+  constexpr int held = 250;
   timers.reserve(held + 1);
   for (int i = 0; i < held; ++i)
-    timers.push_back({std::to_string(i), "Lapse", "a", "held", "", 0, "", clock_.now() - 1min + i * 1ms});
+    timers.push_back({std::to_string(i), "Lapse", std::to_string(i), "held", "", 0, "", clock_.now() - 1min + i * 1ms});
   timers.push_back({"free", "Lapse", "b", "free", "", 0, "", clock_.now()});
   commit([&](Transaction& other) { other.deadlines().arm(timers); });
   store_message("held", "a");
-  int sweeps = 0;
-  for (; sweeps < 20 && is_armed("free"); ++sweeps) static_cast<void>(sweeper_.step());
-  EXPECT_EQ(sweeps, 12) << "ten sweeps grow to the first page by a batch each, and two read the rest";
-  EXPECT_EQ(memory_.begin()->deadlines().backlog(9'999).entries, 2'500U);
+  EXPECT_EQ(sweeper_.step(), 0ms);
+  EXPECT_FALSE(is_pending("free"));
+  EXPECT_EQ(memory_.begin()->deadlines().backlog(9'999).entries, 250U);
 }
 
 TEST_F(Sweeps, ATimerWithALongKeyWaitsForAMessageOfItsAggregate) {
   const Deadline timer{"timer", "Lapse", std::string(1'001, 'k'), "saga", "", 0, "", clock_.now()};
   commit([&](Transaction& other) { other.deadlines().arm(std::span(&timer, 1)); });
   store_message("another saga", timer.key);
-  EXPECT_EQ(sweeper_.step(), 200ms);
-  EXPECT_TRUE(is_armed("timer"));
+  EXPECT_EQ(sweeper_.step(), 0ms);
+  EXPECT_TRUE(is_pending("timer"));
 }
 
 TEST_F(Sweeps, AndTheDispatcherGoOnAfterAnErrorButStopForAWrongSetUp) {

@@ -38,8 +38,9 @@ class CallScene {
     transaction_->calls().put(std::span(&call_, 1));
     if (has("received"))
       static_cast<void>(transaction_->inbox().claim("kiosk", std::vector<Inbox::Key>{{"job", now_}}));
-    if (has("timer")) transaction_->deadlines().arm(std::vector{timer()});
-    if (has("failed")) transaction_->deadlines().put_off(timer());
+    if (has("timer") && !has("failed")) transaction_->deadlines().arm(std::vector{timer()});
+    if (has("failed"))
+      transaction_->pending().add_waiting(timer_queue, std::vector{pending_timer(timer(), PendingKind::timer, now_)});
     if (has("message")) transaction_->pending().put_waiting(queue(), std::vector{message()});
   }
 
@@ -93,7 +94,7 @@ class CallScene {
   }
   [[nodiscard]] std::string queue() const { return has("notice") ? runtime::notice_queue("kiosk") : "kiosk"; }
   [[nodiscard]] Deadline timer() const {
-    return {.id = "job", .step = word("timer", ""), .key = "a", .saga_id = "saga", .due_at = now_ + 1h, .attempts = 1};
+    return {.id = "job", .step = word("timer", ""), .key = "a", .saga_id = "saga", .due_at = now_ + 1h};
   }
   [[nodiscard]] WaitingMessage message() const {
     return {.message_id = word("message", "job"),
@@ -111,11 +112,11 @@ class CallScene {
   }
 
   std::string woken() {
-    runtime::wake_steps(*transaction_, "kiosk", call_, now_);
+    runtime::wake_steps(*transaction_, "kiosk", call_);
     Texts due;
     if (const auto row = transaction_->pending().find_waiting(queue(), message().message_id))
       if (row->state == Waiting::retry && row->attempts == 0 && row->due_at <= now_) due.emplace_back("message");
-    if (!transaction_->deadlines().take_due(now_, 1).empty()) due.emplace_back("timer");
+    if (!transaction_->pending().take_due(timer_queue, now_, 1).empty()) due.emplace_back("timer");
     return joined(due);
   }
 

@@ -99,16 +99,15 @@ TEST_F(Crashes, ACommandLearnsAtOnceThatItRunsElsewhereAndKeepsTheCountOfATimedO
   EXPECT_EQ(counting_attempt(*refused, "me").key, "running");
 }
 
-TEST_F(Crashes, ATimerThatKeepsCrashingIsStuckUntilAnOperatorRetriesIt) {
+TEST_F(Crashes, ATimerThatKeepsCrashingIsParked) {
   const Deadline timer{.id = "job-a", .step = "Lapse", .key = "a", .saga_id = "saga-a", .due_at = clock_.now()};
-  commit([&](Transaction& other) { other.deadlines().arm(std::span(&timer, 1)); });
+  const auto due = pending_timer(timer, PendingKind::timer, clock_.now());
+  commit([&](Transaction& other) { other.pending().add_waiting(timer_queue, std::span(&due, 1)); });
   leave({.key = "a", .starts = 5, .blame = Blame::own, .crashes = 4});
-  run({std::make_shared<runtime::TimerJob>(test_source(), engine().context(), retry_, timer)});
-  const auto stored = memory_.begin()->deadlines().armed("saga-a", 1).at(0);
-  EXPECT_EQ(stored.attempts, retry_.max_attempts);
-  EXPECT_EQ(stored.due_at, clock_.now() + std::chrono::days(36'500));
+  run({std::make_shared<runtime::TimerJob>(test_source(), engine().context(), retry_, due)});
+  EXPECT_EQ(memory_.begin()->pending().look(timer_queue, {}, 1).at(0).state, Waiting::parked);
   EXPECT_EQ(recorded(), Texts{"StepStuck"});
-  EXPECT_EQ(logged("timer step is stuck: the process ended 5 times while step Lapse ran"), 1);
+  EXPECT_EQ(logged("parked: the process ended 5 times while step Lapse ran"), 1);
 }
 
 TEST_F(Crashes, UpcastersOfARedeliveryRunUnderAnAttemptThatCountsEarlierCrashes) {

@@ -189,23 +189,25 @@ class Diary {
             {"expires", of(call.expires_at)}};
   }
   static Row row(const WaitingMessage& message) {
-    return {{"", of(message.kind, "event item aside follower import notice copy rejection").substr(1)},
-            {"stream", of(message.stream.text())},
-            {"version", of(message.version)},
-            {"step", of(message.step)},
-            {"saga", of(message.saga_id)},
-            {"of", of(message.aggregate)},
-            {"", of(message.state, " retry gap behind parked").substr(1)},
-            {"stuck", of(message.stuck)},
-            {"attempts", of(message.attempts)},
-            {"since", of(message.first_failed_at)},
-            {"due", of(message.due_at)},
-            {"for", of(message.waits_for, "retry turn gap catch_up call time provider saga newer other crash_fix")},
-            {"awaited", of(message.awaited)},
-            {"settle", of(message.needs_settlement)},
-            {"left", of(message.left_type)},
-            {"class", of(message.reason_class, " technical business contract configuration overload")},
-            {"reason", of(message.reason)}};
+    return {
+        {"",
+         of(message.kind, "event item aside follower import notice copy rejection timer withdrawal command").substr(1)},
+        {"stream", of(message.stream.text())},
+        {"version", of(message.version)},
+        {"step", of(message.step)},
+        {"saga", of(message.saga_id)},
+        {"of", of(message.aggregate)},
+        {"", of(message.state, " retry gap behind parked").substr(1)},
+        {"stuck", of(message.stuck)},
+        {"attempts", of(message.attempts)},
+        {"since", of(message.first_failed_at)},
+        {"due", of(message.due_at)},
+        {"for", of(message.waits_for, "retry turn gap catch_up call time provider saga newer other crash_fix removal")},
+        {"awaited", of(message.awaited)},
+        {"settle", of(message.needs_settlement)},
+        {"left", of(message.left_type)},
+        {"class", of(message.reason_class, " technical business contract configuration overload")},
+        {"reason", of(message.reason)}};
   }
   void add_rows(Transaction& transaction, const std::string& participant, Rows& rows) {
     for (const auto& [word, saga] : sagas_)
@@ -225,8 +227,7 @@ class Diary {
                        {"cause", of(timer.causation_id)},
                        {"hops", of(timer.hops)},
                        {"trace", of(timer.traceparent)},
-                       {"due", of(timer.due_at)},
-                       {"attempts", of(timer.attempts)}}});
+                       {"due", of(timer.due_at)}}});
     for (const auto& hold : transaction.quantities().expired(TimePoint::max(), all))
       rows.push_back({"hold " + hold.resource + " " + hold.holder,
                       {{"amount", of(hold.amount)}, {"expires", of(hold.expires_at)}}});

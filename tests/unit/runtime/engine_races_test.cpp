@@ -1,4 +1,3 @@
-#include "core/cancelled_timer.hpp"
 #include "runtime/engine/key_guard.hpp"
 #include "runtime/engine/optimistic_commit.hpp"
 #include "runtime/pending/pending_job.hpp"
@@ -261,35 +260,34 @@ TEST_F(DecisionRaces, OnlyOneOfTwoStepsGetsTheLastUnit) {
 
 class TimerRaces : public RaceBench {
  protected:
-  bool runs_after(const std::function<void(Deadline&)>& change) {
-    Deadline row{.id = new_uuid(), .step = "Lapse", .key = "a", .saga_id = new_uuid(), .due_at = clock_.now()};
+  bool runs_after(const std::function<void(WaitingMessage&)>& change) {
+    const Deadline timer{.id = new_uuid(), .step = "Lapse", .key = "a", .saga_id = new_uuid(), .due_at = clock_.now()};
+    auto row = pending_timer(timer, PendingKind::timer, clock_.now());
     const auto polled = std::make_shared<runtime::TimerJob>(test_source(), engine().context(), loops_->retry(), row);
     change(row);
-    commit([&](Transaction& other) {
-      other.deadlines().arm(std::span(&row, 1));
-      other.deadlines().put_off(row);
-    });
+    commit([&](Transaction& other) { other.pending().add_waiting(timer_queue, std::span(&row, 1)); });
     run({polled});
     const bool has_run = payment_.lapses.exchange(0) > 0;
-    EXPECT_EQ(store_.begin()->deadlines().find(Names{row.id}).size(), has_run ? 0U : 1U);
+    const bool stays = !has_run && row.waits_for != WaitsFor::removal;
+    EXPECT_EQ(store_.begin()->pending().find_waiting(timer_queue, row.message_id).has_value(), stays);
     return has_run;
   }
 };
 
 TEST_F(TimerRaces, APolledTimerRunsOnlyIfItsRowIsUnchanged) {
   start();
-  EXPECT_TRUE(runs_after([](Deadline&) {}));
-  EXPECT_FALSE(runs_after([](Deadline& row) { row.id = new_uuid(); }));
-  EXPECT_FALSE(runs_after([](Deadline& row) { row.step.insert(0, cancelled_timer_prefix); }));
-  EXPECT_FALSE(runs_after([](Deadline& row) { ++row.attempts; }));
-  EXPECT_FALSE(runs_after([](Deadline& row) { row.due_at += 1min; }));
+  EXPECT_TRUE(runs_after([](WaitingMessage&) {}));
+  EXPECT_FALSE(runs_after([](WaitingMessage& row) { row.message_id = new_uuid(); }));
+  EXPECT_FALSE(runs_after([](WaitingMessage& row) { row.waits_for = WaitsFor::removal; }));
+  EXPECT_FALSE(runs_after([](WaitingMessage& row) { ++row.attempts; }));
+  EXPECT_FALSE(runs_after([](WaitingMessage& row) { row.due_at += 1min; }));
 }
 
 TEST_F(TimerRaces, EvenAQuickTimerKeepsOtherInstancesOffItsKey) {
   skip_attempts();
   start();
   during_next_step([&] { EXPECT_TRUE(has_attempt("a")); });
-  EXPECT_TRUE(runs_after([](Deadline&) {}));
+  EXPECT_TRUE(runs_after([](WaitingMessage&) {}));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include "runtime/commands/command_runner.hpp"
 #include "runtime/commands/submitted_calls.hpp"
 #include "runtime/records/step_recorder.hpp"
+#include "runtime/timers/due_timers.hpp"
 #include "unit/runtime/engine_bench.hpp"
 
 namespace quadrille::scripted {
@@ -20,13 +21,12 @@ class Submits : public EngineBench {
         .run_in(*callers.begin(), part_->step("Open"), command(sale), runtime::library_request(command(sale), key))
         .status;
   }
-  /// The timers of commands run. Returns the requests of the calls that an operator sees then.
+  /// The retries of commands run. Returns the requests of the calls that an operator sees then.
   Texts listed_after_timers() {
     pass(5s);
-    const auto due = memory_.begin()->deadlines().take_due(clock_.now(), 9);
-    for (const auto& timer : due)
-      EXPECT_EQ(runtime::CommandJob::resume(test_source(), engine().context(), retry_, timer), nullptr);
-    EXPECT_EQ(memory_.next_timer(), std::nullopt);
+    const auto due = memory_.begin()->pending().take_due(timer_queue, clock_.now(), 9);
+    EXPECT_TRUE(runtime::DueTimers(engine(), retry_).jobs_for(test_source(), due).empty());
+    EXPECT_TRUE(memory_.begin()->pending().look(timer_queue, {}, 1).empty());
     const auto calls = runtime::unknown_calls(*memory_.begin(), clock_.now(), 9);
     Texts requests;
     for (const auto& call : calls) requests.push_back(call.request);

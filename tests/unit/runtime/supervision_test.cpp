@@ -232,11 +232,11 @@ TEST_F(Supervision, ATimerStepThatHasFailedIsTriedAgain) {
   start();
   publish(placed("a"));
   ASSERT_TRUE(reaches([&] {
-    const auto armed = store_.begin()->deadlines().armed("saga-a", 1);
-    return !armed.empty() && armed[0].attempts == 1;
+    const auto pending = store_.begin()->pending().look(timer_queue, {}, 1);
+    return !pending.empty() && pending[0].reason == "not mended";
   }));
   mended = true;
-  EXPECT_TRUE(because("it is mended").fire_timer("saga-a", "Lapse", "retry"));
+  EXPECT_TRUE(because("it is mended").retry_timer("saga-a", "Lapse"));
   ASSERT_TRUE(reaches([&] { return payment_.lapses == 2; }));
   EXPECT_EQ(audit().at(0).act, "retry");
 }

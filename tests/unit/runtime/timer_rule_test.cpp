@@ -15,8 +15,6 @@ TEST(TimerRule, ATimerWaitsOnlyForMessagesThatCameInTimeAndHaveNotHadTheirTurn) 
   const TimePoint due{std::chrono::hours(1)};
   const auto later = due + std::chrono::seconds(1);
   const Deadline usual{.key = "key", .saga_id = "own", .due_at = due};
-  auto retried = usual;
-  retried.attempts = 1;
   auto forced = usual;
   Scope scope;
   scope.set_operator_reason("cancelled");
@@ -44,10 +42,10 @@ TEST(TimerRule, ATimerWaitsOnlyForMessagesThatCameInTimeAndHaveNotHadTheirTurn) 
       {"in an outage", usual, {.attempts = 1, .saga_id = "own", .waits_for = WaitsFor::provider}, false},
       {"catching up", usual, {.attempts = 1, .saga_id = "own", .waits_for = WaitsFor::catch_up}, true},
       {"stuck", usual, {.stuck = true, .saga_id = "own"}, false},
-      {"before a timer's retry", retried, {.saga_id = "own"}, false},
+      {"before a timer with a standing call", calling, {.saga_id = "own"}, false},
       {"before an operator's cancellation", forced, {.saga_id = "own"}, false},
       {"its notice", usual, {.kind = notice, .aggregate = "key"}, true},
-      {"its late notice", usual, {.first_failed_at = later, .kind = notice, .aggregate = "key"}, false},
+      {"its late notice", usual, {.version = 3'600'000'001, .kind = notice, .aggregate = "key"}, false},
       {"another's notice", usual, {.kind = notice, .aggregate = "other"}, false},
       {"a notice of an unknown aggregate", usual, {.kind = notice}, true},
       {"a notice that no saga has claimed", usual, {.kind = notice, .waits_for = WaitsFor::saga}, false},
@@ -63,10 +61,7 @@ TEST(TimerRule, ATimerWaitsOnlyForMessagesThatCameInTimeAndHaveNotHadTheirTurn) 
   };
   for (const auto& [name, timer, message, holds] : cases) {
     const WorkBeforeTimers work{{message}, {calling.id}};
-    const auto hold = what_holds(timer, due, work);
-    EXPECT_EQ(hold.has_value(), holds) << name;
-    EXPECT_EQ(hold.value_or(TimerHold{}).message, holds ? &work.messages.front() : nullptr) << name;
-    EXPECT_TRUE(what_holds(timer, due - std::chrono::seconds(1), {})) << "the broker may hold an earlier message";
+    EXPECT_EQ(what_holds(timer, work), holds ? &work.messages.front() : nullptr) << name;
   }
 }
 

@@ -1,10 +1,77 @@
 #include "runtime/service/store_clock.hpp"
+#include "runtime/timers/timer_rule.hpp"
 #include "unit/runtime/stepped_bench.hpp"
 
 namespace quadrille {
 namespace {
 
-class Timers : public SteppedBench {};
+class Timers : public SteppedBench {
+ protected:
+  void write(const std::function<void(Transaction&)>& work) {
+    const auto transaction = store_.begin();
+    work(*transaction);
+    transaction->commit();
+  }
+  std::vector<WaitingMessage> pending_timers() { return store_.begin()->pending().look(timer_queue, {}, 9); }
+  /// The types of the events that report the timer.
+  Names reports_of(const WaitingMessage& timer) {
+    Names types;
+    store_.begin()->events().for_each({"supervision", "payment-" + timer.message_id},
+                                      [&](const Event& event) { types.push_back(event.type); });
+    return types;
+  }
+  WaitingMessage stuck_timer() {
+    settings_.timeouts["Lapse"] = std::chrono::milliseconds(1);
+    payment_.before = [](const std::string& key) {
+      if (key == "lapse") throw Error(Disposition::park, "no such mailbox");
+    };
+    start();
+    publish(placed("a"));
+    EXPECT_TRUE(reaches([&] { return payment_.lapses > 0; }));
+    return pending_timers().at(0);
+  }
+};
+
+TEST_F(Timers, OneThatCannotSucceedShowsItsErrorAndIsStuckButNotParked) {
+  const auto timer = stuck_timer();
+  EXPECT_EQ(timer.reason, "no such mailbox");
+  EXPECT_EQ(timer.state, Waiting::retry);
+  EXPECT_EQ(reports_of(timer), Names{"quadrille.v1.StepStuck"});
+}
+
+TEST_F(Timers, AStuckOneThatIsMovedIsNoLongerStuckAndIsArmedAgain) {
+  const auto timer = stuck_timer();
+  const auto later = clock_.now() + std::chrono::days(1);
+  write([&](Transaction& other) { other.deadlines().change(std::vector{TimerChange{"Lapse", "a", "saga-a", "", later}}); });
+  ASSERT_TRUE(reaches([&] { return pending_timers().empty(); }));
+  EXPECT_EQ(reports_of(timer), (Names{"quadrille.v1.StepStuck", "quadrille.v1.StepResumed"}));
+  const auto armed = store_.begin()->deadlines().armed("saga-a", 9).at(0);
+  EXPECT_EQ(armed.id, timer.message_id) << "its calls belong to that id";
+  EXPECT_EQ(armed.due_at, later);
+}
+
+TEST_F(Timers, AStuckOneThatIsCancelledIsNoLongerStuckAndDoesNotRunAgain) {
+  const auto timer = stuck_timer();
+  const int lapses = payment_.lapses;
+  write([&](Transaction& other) { other.deadlines().change(std::vector{TimerChange{"Lapse", "a", "saga-a", "", {}}}); });
+  ASSERT_TRUE(reaches([&] { return pending_timers().empty(); }));
+  EXPECT_EQ(reports_of(timer), (Names{"quadrille.v1.StepStuck", "quadrille.v1.StepResumed"}));
+  EXPECT_EQ(store_.next_timer(), std::nullopt);
+  EXPECT_EQ(payment_.lapses, lapses);
+}
+
+TEST_F(Timers, ThoseOfASagaRunInTheOrderOfTheirTimesButOneThatFailsHoldsUpNone) {
+  const auto now = clock_.now();
+  const Deadline first{"first", "Remind", "a", "saga-a", "cause", 1, "", now - std::chrono::seconds(1)};
+  const Deadline second{"second", "Lapse", "a", "saga-a", "cause", 1, "", now};
+  auto held = runtime::due_timer(first, now);
+  held.due_at = now + std::chrono::seconds(2);
+  write([&](Transaction& other) { other.pending().add_waiting(timer_queue, std::vector{held, runtime::due_timer(second, now)}); });
+  start();
+  ASSERT_TRUE(reaches([&] { return payment_.lapses == 1; }));
+  EXPECT_GE(clock_.now(), held.due_at);
+  EXPECT_EQ(pending_timers().at(0).waits_for, WaitsFor::other_version) << "this version has no step Remind";
+}
 
 TEST_F(Timers, RunAsStepsWhenTheirTimeHasCome) {
   settings_.timeouts["Lapse"] = std::chrono::milliseconds(1);
@@ -25,7 +92,7 @@ TEST_F(Timers, AreTriedAgainForEverWhenTheyThrow) {
   mended = true;
   ASSERT_TRUE(reaches([&] {
     const auto transaction = store_.begin();
-    return transaction->deadlines().take_due(TimePoint::max(), 10).empty();
+    return transaction->deadlines().backlog(1).entries == 0;
   }));
 }
 
@@ -56,7 +123,7 @@ TEST_F(Timers, WaitForTheDelayThatTheirErrorNames) {
   start();
   publish(placed("a"));
   ASSERT_TRUE(reaches([&] { return payment_.lapses > 0; }));
-  EXPECT_GT(store_.next_timer(), clock_.now() + std::chrono::minutes(9));
+  EXPECT_GT(store_.next_waiting(), clock_.now() + std::chrono::minutes(9));
 }
 
 TEST_F(Timers, GoByTheClockOfTheDatabase) {
@@ -75,7 +142,7 @@ TEST_F(Timers, DoNotRunBeforeTheirTime) {
 }
 
 TEST_F(Timers, OfAStepThatOnlyANewerVersionHasWaitForIt) {
-  const Deadline newer{new_uuid(), "Remind", "a", "saga-a", "cause", 1, "", TimePoint{}, 0};
+  const Deadline newer{new_uuid(), "Remind", "a", "saga-a", "cause", 1, "", TimePoint{}};
   {
     const auto transaction = store_.begin();
     transaction->deadlines().arm(std::span(&newer, 1));

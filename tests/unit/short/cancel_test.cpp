@@ -137,7 +137,7 @@ TEST_F(Cancel, TurnsAnOrchestratorRoundUntilItCommandsThePivot) {
 TEST_F(Cancel, ByAnOperatorHasTheirReason) {
   start_shop();
   send<Buy>("id: '1' cents: 300");
-  ASSERT_TRUE(operator_of("order").fire_timer(saga, "Expire", "cancel"));
+  ASSERT_TRUE(operator_of("order").fire_timer(saga, "Expire"));
   send<Buy>("id: '2' cents: 300");
   world.advance(1h);
   EXPECT_THAT(reasons<Cancelled>(), ElementsAre("cancelled by an operator: Zoë called, a=b", "timed out"));

@@ -86,7 +86,6 @@ nlohmann::ordered_json participant_json(const Answer& answer) {
     deadlines.push_back({{"step", deadline.step()},
                          {"key", deadline.key()},
                          {"due_at", to_rfc3339(to_time(deadline.due_at()))},
-                         {"attempts", deadline.attempts()},
                          {"held_by", deadline.held_by().message_id()},
                          {"awaits_broker", deadline.awaits_broker()}});
   auto& calls = shown["unknown_calls"] = nlohmann::ordered_json::array();

@@ -182,7 +182,7 @@ class RowErasure {
       after.message.payload =
           erased_copy(after.saga_id, decoded_header(after.message, "ce-type"), after.message.payload)
               .value_or(after.message.payload);
-    else
+    else if (!after.is_timed())
       after.message.payload = erased_payload(to_event(after.message));
     if (!after.step.empty() && after.waits_for != WaitsFor::saga && after.first_failed_at <= scope_.pass.until)
       after.reason = runtime::erased_text;

@@ -90,7 +90,8 @@ AggregateVersions dormant_aggregates(Transaction& transaction, const Texts& keys
       FROM unnest($1::text[]) AS k (key) CROSS JOIN c CROSS JOIN LATERAL (
         SELECT category, key, version, recorded_at, position FROM quadrille.events
         WHERE category = c.name AND key = k.key ORDER BY version DESC LIMIT 1) AS e) AS s
-    WHERE old AND NOT EXISTS (SELECT FROM quadrille.deadlines d WHERE d.key = s.key OFFSET 0))",
+    WHERE old AND NOT EXISTS (SELECT FROM quadrille.deadlines d WHERE d.key = s.key OFFSET 0)
+      AND s.key NOT IN (SELECT aggregate FROM quadrille.waiting WHERE consumer = '/timers'))",
                                {postgres::array_of(keys), to_rfc3339(cutoff)}))
     aggregates[row[1]][{row[0], row[1]}] = std::stoull(row[2]);
   return aggregates;

@@ -210,6 +210,7 @@ Texts PersonSearch::obstacles() {
     found.push_back("saga " + id + " is in flight: " + reason);
   const auto is_readable = [this](const WaitingMessage& pending) {
     if (pending.kind == PendingKind::import) return false;
+    if (pending.is_timed()) return true;
     if (pending.kind == PendingKind::notice)
       return values_.parse(decoded_header(pending.message, "ce-type"), pending.message.payload) != nullptr;
     try {

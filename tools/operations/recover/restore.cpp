@@ -326,9 +326,7 @@ class Restoration {
       const auto& step = *participant_.find_step(name);
       command = command || step.start == contract::Start::command;
       names += (names.empty() ? "" : ", ") + name;
-      query(*transaction_,
-            "DELETE FROM quadrille.deadlines WHERE saga_id = $1 AND causation_id = $2 AND step = $3 AND key = $4",
-            {event->saga_id, event->causation_id, name, event->stream.key});
+      remove_fired_timer(step, *event, *transaction_);
       if (step.triggers.empty()) end_restored_calls(step, *event, *transaction_);
       restore_saga_rows(deployment_.model, participant_, step, events, *transaction_);
     }

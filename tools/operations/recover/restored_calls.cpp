@@ -28,7 +28,7 @@ void end_restored_calls(const contract::Step& step, const Event& event, Transact
     call.stage = CallRecord::Stage::concluded;
     control::v1::StoredCommand command;
     if (!command.ParseFromString(call.command) || command.key().empty()) continue;
-    transaction.deadlines().remove(call.job);
+    transaction.pending().remove_waiting(timer_queue, std::span(&call.job, 1));
     responses[{step.name, command.idempotency_key()}] = {
         call.command_hash, 201, http::json_object({{"key", command.key()}, {"saga_id", event.saga_id}})};
   }

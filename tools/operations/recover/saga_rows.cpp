@@ -58,6 +58,18 @@ void restore_saga_rows(const contract::Model& model, const contract::Participant
   }
 }
 
+void remove_fired_timer(const contract::Step& step, const Event& event, Transaction& transaction) {
+  constexpr std::size_t max_timers = 100'000;
+  if (step.start != contract::Start::timer) return;
+  const auto has_fired = [&](const Deadline& timer) {
+    return timer.step == step.name && timer.key == event.stream.key && timer.causation_id == event.causation_id;
+  };
+  for (const auto& timer : transaction.deadlines().armed(event.saga_id, max_timers))
+    if (has_fired(timer)) transaction.deadlines().remove(timer.id);
+  for (const auto& row : transaction.pending().list(timer_queue, {.saga_id = event.saga_id}, max_timers))
+    if (has_fired(timer_in(row))) transaction.pending().remove_waiting(timer_queue, std::span(&row.message_id, 1));
+}
+
 bool restore_arrival(const contract::Participant& participant, const Event& event, Transaction& transaction) {
   std::set<contract::Start> starts;
   for (const auto& step : participant.steps)

@@ -9,6 +9,9 @@ namespace quadrille::recover {
 void restore_saga_rows(const contract::Model& model, const contract::Participant& participant,
                        const contract::Step& step, std::span<const Event* const> events, Transaction& transaction);
 
+/// Removes the timer whose run has recorded the event, whether it is armed or pending.
+void remove_fired_timer(const contract::Step& step, const Event& event, Transaction& transaction);
+
 /// If only joins consume the event, queues it so that they store it again. A join that has run cannot run twice,
 /// because its last event is not queued.
 [[nodiscard]] bool restore_arrival(const contract::Participant& participant, const Event& event,

@@ -69,7 +69,7 @@ struct Target {
 /// The act among those that could be.
 std::optional<Json> possible(const Json& saga, const std::string& act, const Target& target) {
   const auto is_meant = [&](const Json& can) {
-    return can["message_id"] == target.message_id && (target.step.empty() || can["step"] == target.step);
+    return target.step.empty() ? can["message_id"] == target.message_id : can["step"] == target.step;
   };
   std::optional<Json> found;
   for (const auto& of_part : saga["parts"]) {

@@ -89,7 +89,7 @@ void add_cancel(const Standing& standing, const Choreography* choreography, std:
 void add_resolve(const Standing& standing, std::vector<LegalAct>& acts) {
   LegalAct act{"resolve", "", "", "", false, ""};
   const auto message =
-      std::ranges::find_if(standing.stuck, [](const auto& reason) { return !reason.message_id.empty(); });
+      std::ranges::find_if(standing.stuck, [](const auto& reason) { return !reason.message_id.empty() && reason.timer.empty(); });
   const bool idle = !is_over(standing.state) && standing.waiting.empty() && standing.timers.empty();
   if (standing.state != State::stuck && !idle)
     act.reason = "it is " + std::string(name_of(standing.state)) + ", not STUCK";
@@ -119,7 +119,7 @@ std::vector<LegalAct> legal_acts(const Standing& standing, const Choreography* c
       acts.push_back(retry_without_message(reason));
       continue;
     }
-    acts.push_back({"retry", reason.participant, reason.message_id, "", true,
+    acts.push_back({"retry", reason.participant, reason.message_id, reason.timer, true,
                     "tries " + reason.step + " again now; blocked messages then follow in order"});
     if (reason.parked && reason.behind.empty())
       acts.push_back({"discard", reason.participant, reason.message_id, "", true,
