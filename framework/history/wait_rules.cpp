@@ -30,7 +30,8 @@ class WaitSteps {
     return !finisher_.leaves_open(*result.type) || plans_.of(finisher_).decisions.contains(result.type);
   }
   [[nodiscard]] bool ends_wait(const Fact& later, const Fact& pending) const {
-    if (plans_.is_by(later, finisher_)) return wait_of(later.scope) == wait_of(pending.scope);
+    if (plans_.is_by(later, finisher_))
+      return wait_of(later.scope) == wait_of(pending.scope) && (!later.type->failure || is_final(later));
     if (!pending.scope.is_within(later.scope)) return false;
     return is_undoing(later) || plans_.of(finisher_).decisions.contains(later.type);
   }

@@ -4,6 +4,7 @@
 #include "quadrille/testing/explore.hpp"
 #include "quadrille/testing/message.hpp"
 #include "remittance.steps.hpp"
+#include "second_card.steps.hpp"
 #include "toll.steps.hpp"
 
 #include <gmock/gmock.h>
@@ -128,6 +129,22 @@ TEST(WaitEndings, ALatePaymentThatItsStepRefusesIsNotForgotten) {
   EXPECT_FALSE(is_taken<toll::Notice>(system, "id: '1' payment: 'a' is_paid: true", &error));
   EXPECT_THAT(error, ::testing::HasSubstr("refuses a payment that has succeeded late"));
   EXPECT_EQ(system.free("till", "takings"), 0);
+}
+
+struct PatientTill : second_card::steps::Till {
+  ChargeResult charge(const second_card::Opened&, Step&) override { return second_card::Pending{}; }
+  Meaning read_charge(const second_card::Notice&, Reader& reader) override { return reader.failed(""); }
+  FinishChargeResult finish_charge(const second_card::Notice&, Step&) override { return second_card::Declined{}; }
+  void withdraw_charge(const second_card::Pending&, Step& step) override { step.give("withdrawals", 1); }
+  second_card::Told tell(const second_card::Declined&, Step&) override { return {}; }
+};
+
+TEST(WaitEndings, APaymentThatStaysOpenAfterAFailureIsWithdrawnAtItsLimit) {
+  Choreography system;
+  const auto saga = system.add<PatientTill>().when(message<second_card::OpenSale>("id: '1'"));
+  system.when(message<second_card::Notice>("id: '1'"));
+  system.advance(11min).expect_state(saga, SagaState::cancelled);
+  EXPECT_EQ(system.free("till", "withdrawals"), 1);
 }
 
 struct TransferWallet : remittance::steps::Wallet {
