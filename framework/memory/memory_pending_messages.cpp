@@ -24,10 +24,9 @@ bool holds_up(const WaitingMessage& earlier, const WaitingMessage& later, std::s
   return earlier.kind == PendingKind::event;
 }
 
-/// A message that is stored again keeps its place and its kind. Only a stuck notice moves within its stream.
+/// A message that is stored again keeps its place and its kind.
 WaitingMessage in_place_of(const WaitingMessage& stored, WaitingMessage message) {
-  const bool moves = stored.kind == PendingKind::notice && message.stuck;
-  if (!moves) message.version = stored.version;
+  message.version = stored.version;
   message.stream = stored.stream;
   message.sequence = stored.sequence;
   message.left_type = stored.left_type;
@@ -80,6 +79,13 @@ void MemoryPendingMessages::put_waiting(std::string_view consumer, std::span<con
         tables_.waiting.change().try_emplace({std::string(consumer), message.message_id}, message).first->second;
     if (message.stuck || !stored.stuck) stored = in_place_of(stored, message);
     if (message.has_own_queue()) last_passed[message.stream] = std::max(last_passed[message.stream], message.version);
+  }
+  for (const auto& message : messages) {
+    if (!message.may_rest_behind()) continue;
+    auto& stored = tables_.waiting.change().at({std::string(consumer), message.message_id});
+    if (!stored.may_rest_behind() || oldest_waiting(consumer, stored.stream) == stored.version) continue;
+    stored.state = Waiting::behind;
+    stored.due_at = stored.first_failed_at + std::chrono::minutes(5);
   }
   for (const auto& [stream, version] : last_passed)
     for (auto* next : in_line(consumer, stream))

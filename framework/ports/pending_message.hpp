@@ -103,6 +103,11 @@ struct WaitingMessage {
   [[nodiscard]] bool is_timed() const {
     return kind == PendingKind::timer || kind == PendingKind::withdrawal || kind == PendingKind::command;
   }
+  /// If it is stored behind an older message of its stream, it rests there, so that no poll has to read past it.
+  [[nodiscard]] bool may_rest_behind() const {
+    if (attempts > 0 || stuck || stream.category.empty() || !left_type.empty()) return false;
+    return state == Waiting::behind || kind == PendingKind::notice || kind == PendingKind::timer;
+  }
   /// It runs in the queue of its aggregate instead of that of its stream.
   [[nodiscard]] bool has_own_queue() const {
     return kind == PendingKind::item || kind == PendingKind::aside || kind == PendingKind::follower;

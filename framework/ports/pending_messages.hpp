@@ -22,7 +22,8 @@ class PendingMessages {
   /// newer versions, the types to which this one `reacts`.
   [[nodiscard]] virtual std::map<StreamName, std::uint64_t> waiting_streams(
       std::string_view consumer, std::span<const StreamName> streams, std::span<const std::string> reacts = {}) = 0;
-  /// Adds, or replaces by message id.
+  /// Adds, or replaces by message id. A message that may_rest_behind() an older one gets the state `behind`, and is due
+  /// when that one is removed, or five minutes after its arrival.
   virtual void put_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) = 0;
   /// Adds those whose ids are not stored yet.
   virtual void add_waiting(std::string_view consumer, std::span<const WaitingMessage> messages);
@@ -56,6 +57,8 @@ class PendingMessages {
   virtual void remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) = 0;
   /// Makes the notices of these streams due, unless they have failed, and gives each the aggregate of its stream.
   virtual void wake_notices(std::string_view consumer, const std::map<StreamName, std::string>& aggregates);
+  /// Makes these messages due, unless they have failed.
+  virtual void wake_untried(std::string_view consumer, std::span<const std::string> message_ids);
   /// Which messages of the waiting room: those that meet everything that is set.
   struct Filter {
     std::vector<std::string> message_ids{};

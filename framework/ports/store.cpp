@@ -64,7 +64,7 @@ std::vector<WaitingMessage> PendingMessages::notices_in_line(std::string_view co
   std::vector<WaitingMessage> in_line;
   for (auto& notice : notices) {
     const auto first_version = first_versions.try_emplace(notice.stream, notice.version).first->second;
-    if (notice.version != first_version || !notice.keeps_its_place()) continue;
+    if (notice.version != first_version || notice.state == Waiting::behind || !notice.keeps_its_place()) continue;
     if (std::ranges::count(aggregates, notice.aggregate) == 0) continue;
     const auto place = ++counts[notice.aggregate];
     if (place <= limit) in_line.push_back(std::move(notice));
@@ -78,12 +78,21 @@ void PendingMessages::wake_notices(std::string_view consumer, const std::map<Str
       if (notice.stuck ? notice.waits_for != WaitsFor::saga : notice.attempts > 0) continue;
       if (notice.stuck) notice.state = Waiting::retry;
       notice.attempts = 0;
-      notice.due_at = notice.first_failed_at;
+      if (notice.state != Waiting::behind) notice.due_at = notice.first_failed_at;
       notice.reason = "waits for its turn";
       notice.waits_for = WaitsFor::turn;
       notice.aggregate = aggregate;
       put_waiting(consumer, std::span(&notice, 1));
     }
+}
+
+void PendingMessages::wake_untried(std::string_view consumer, std::span<const std::string> message_ids) {
+  for (const auto& id : message_ids) {
+    auto message = find_waiting(consumer, id);
+    if (!message || message->attempts > 0 || message->stuck) continue;
+    message->due_at = message->first_failed_at;
+    put_waiting(consumer, std::span(&*message, 1));
+  }
 }
 
 void SagaRecords::correlate_last(std::span<const Correlation> correlations, bool& all_bound) {

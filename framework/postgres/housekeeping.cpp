@@ -44,7 +44,7 @@ constexpr Statement delete_step_records{
 #undef DELETE_IN_PIECES
 #undef IN_PIECES
 
-constexpr Statement rest_behind{
+constexpr Statement rest_blocked{
     "defer blocked messages",
     "UPDATE quadrille.waiting w SET due_at = clock_timestamp() + interval '5 minutes' * (1 + random()) FROM "
     "(SELECT b.consumer, b.message_id FROM quadrille.waiting b WHERE b.state IN (" STATE_GAP ", " STATE_BEHIND
@@ -87,6 +87,6 @@ void prune(Pool& pool, int inbox_days, std::chrono::milliseconds record_retentio
   if (failure) std::rethrow_exception(failure);
 }
 
-void defer_blocked_messages(Pool& pool) { run_chore(pool, {.statement = &rest_behind}); }
+void defer_blocked_messages(Pool& pool) { run_chore(pool, {.statement = &rest_blocked}); }
 
 }  // namespace quadrille::postgres

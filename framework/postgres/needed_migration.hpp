@@ -3,6 +3,6 @@
 namespace quadrille::postgres {
 
 /// The newest migration of framework/ that this program relies on.
-inline constexpr const char* needed_migration = "framework/0044_pending_timers.sql";
+inline constexpr const char* needed_migration = "framework/0045_resting_notices.sql";
 
 }  // namespace quadrille::postgres

@@ -26,6 +26,7 @@ class PostgresPendingMessages final : public PendingMessages {
                                                             std::span<const std::string> aggregates,
                                                             std::size_t limit) override;
   void wake_notices(std::string_view consumer, const std::map<StreamName, std::string>& aggregates) override;
+  void wake_untried(std::string_view consumer, std::span<const std::string> message_ids) override;
   void remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) override;
   [[nodiscard]] std::vector<WaitingMessage> look(std::string_view consumer, const Filter& filter,
                                                  std::size_t limit) override;

@@ -48,8 +48,7 @@ constexpr Statement put_pending{"store pending messages", R"(
     reason = excluded.reason, attempts = excluded.attempts, due_at = excluded.due_at, step = excluded.step,
     reason_class = excluded.reason_class, stuck = excluded.stuck, first_failed_at = excluded.first_failed_at,
     headers = excluded.headers, payload = excluded.payload, saga_id = excluded.saga_id, aggregate = excluded.aggregate,
-    waits_for = excluded.waits_for, awaited = excluded.awaited, needs_settlement = excluded.needs_settlement,
-    version = CASE WHEN w.kind = 'notice' AND excluded.stuck THEN excluded.version ELSE w.version END
+    waits_for = excluded.waits_for, awaited = excluded.awaited, needs_settlement = excluded.needs_settlement
   WHERE $30::boolean AND (excluded.stuck OR NOT w.stuck))"};
 
 /// Names and values one after the other, each ended by NUL, which no header can hold.

@@ -34,10 +34,27 @@ constexpr Statement wake_after_item{"unblock the message after a fan-out item", 
   WHERE consumer || '' = $1 AND category = $2 AND key = $3 AND version = $4::bigint + 1 AND (state = )" STATE_BEHIND R"() IS TRUE)"};
 
 constexpr Statement wake_awaited{"wake the notices whose wait has opened", R"(
-  UPDATE quadrille.waiting SET due_at = first_failed_at, reason = 'waits for its turn', waits_for = 'turn',
+  UPDATE quadrille.waiting SET reason = 'waits for its turn', waits_for = 'turn',
+    due_at = CASE WHEN state = )" STATE_BEHIND R"( AND NOT stuck THEN due_at ELSE first_failed_at END,
     aggregate = $4, attempts = 0, state = CASE WHEN stuck THEN )" STATE_RETRY R"( ELSE state END
   WHERE consumer || '' = $1 AND category = $2 AND key = $3
     AND ((attempts = 0 AND NOT stuck) OR (stuck AND waits_for = 'saga')))"};
+
+constexpr Statement wake_by_id{"wake pending messages", R"(
+  UPDATE quadrille.waiting SET due_at = first_failed_at
+  WHERE consumer = $1 AND message_id = ANY ($2::text[]) AND (attempts = 0 AND NOT stuck) IS TRUE)"};
+
+// The lock keeps an older message until this commits, so the trigger of its removal sees the one that rests. A message
+// whose older ones are all running stays due.
+constexpr Statement rest_behind_older{"let messages rest behind older ones", R"(
+  UPDATE quadrille.waiting SET state = )" STATE_BEHIND R"(, due_at = first_failed_at + interval '5 minutes'
+  WHERE consumer = $1 AND message_id = ANY (ARRAY(
+    SELECT w.message_id FROM unnest($2::text[]) AS given (id)
+    CROSS JOIN LATERAL (SELECT * FROM quadrille.waiting w WHERE w.consumer = $1 AND w.message_id = given.id OFFSET 0) AS w
+    CROSS JOIN LATERAL (SELECT FROM quadrille.waiting o
+      WHERE o.consumer || '' = $1 AND o.category = w.category AND o.key = w.key AND o.version < w.version
+      ORDER BY o.version LIMIT 1 FOR KEY SHARE SKIP LOCKED) AS older
+    WHERE w.attempts = 0 AND NOT w.stuck AND (w.state = )" STATE_BEHIND R"( OR w.kind IN ('notice', 'timer')))))"};
 
 // The recursion finds the distinct steps in the index, so the backlog of one step is not read to reach another.
 // Earlier items hold up only a message in the state `behind`, because any other may be able to join them.
@@ -138,7 +155,8 @@ constexpr const char* untried_messages = R"(
 constexpr const char* waiting_notices = R"(
   SELECT w.* FROM unnest($2::text[]) AS a (name) CROSS JOIN LATERAL (
     SELECT * FROM quadrille.waiting w
-    WHERE (w.kind = 'notice' AND NOT w.stuck AND w.waits_for IN ('turn', 'call', 'provider')) IS TRUE
+    WHERE (w.kind = 'notice' AND NOT w.stuck AND w.waits_for IN ('turn', 'call', 'provider')
+        AND w.state <> )" STATE_BEHIND R"() IS TRUE
       AND w.consumer || '' = $1 AND w.aggregate COLLATE "C" = a.name
       AND NOT EXISTS (SELECT FROM quadrille.waiting o
         WHERE o.consumer || '' = $1 AND o.category = w.category AND o.key = w.key AND o.version < w.version OFFSET 0)
@@ -173,6 +191,13 @@ constexpr Statement find_passed{"find the messages that a stream has passed", R"
 constexpr Statement count{"count the pending messages",
                           "SELECT w.state, w.stuck, w.reason_class, count(*) FROM (SELECT state, stuck, reason_class "
                           "FROM quadrille.waiting WHERE consumer = $1 LIMIT $2::bigint) AS w GROUP BY 1, 2, 3"};
+
+void rest_behind(Session& session, std::string_view consumer, std::span<const WaitingMessage> messages) {
+  std::vector<std::string> ids;
+  for (const auto& message : messages)
+    if (message.may_rest_behind()) ids.push_back(message.message_id);
+  if (!ids.empty()) session.later(rest_behind_older, {std::string(consumer), BinaryArray(ids)});
+}
 
 struct PendingQueries {
   using Payloads = PendingQuery::Payloads;
@@ -227,6 +252,7 @@ std::map<StreamName, std::uint64_t> PostgresPendingMessages::waiting_streams(std
 
 void PostgresPendingMessages::put_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) {
   store_pending(session_, consumer, messages, IfStored::replace);
+  rest_behind(session_, consumer, messages);
   std::map<StreamName, std::uint64_t> last_items;
   for (const auto& message : messages)
     if (message.has_own_queue()) last_items[message.stream] = std::max(last_items[message.stream], message.version);
@@ -236,6 +262,7 @@ void PostgresPendingMessages::put_waiting(std::string_view consumer, std::span<c
 
 void PostgresPendingMessages::add_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) {
   store_pending(session_, consumer, messages, IfStored::keep);
+  rest_behind(session_, consumer, messages);
 }
 
 std::vector<WaitingMessage> PostgresPendingMessages::take_due(std::string_view consumer, TimePoint now,
@@ -297,6 +324,10 @@ void PostgresPendingMessages::wake_notices(std::string_view consumer,
                                            const std::map<StreamName, std::string>& aggregates) {
   for (const auto& [stream, aggregate] : aggregates)
     session_.later(wake_awaited, {std::string(consumer), stream.category, stream.key, aggregate});
+}
+
+void PostgresPendingMessages::wake_untried(std::string_view consumer, std::span<const std::string> message_ids) {
+  session_.later(wake_by_id, {std::string(consumer), array_of(message_ids)});
 }
 
 void PostgresPendingMessages::remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) {

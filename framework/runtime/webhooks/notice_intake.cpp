@@ -146,6 +146,7 @@ std::vector<JobPtr> NoticeIntake::jobs_for(JobSource& poller, std::vector<Waitin
   std::optional<OpenCalls> calls;
   for (const auto& row : rows) {
     NoticeTry notice{.context = context_, .retry = retry_, .health = health_, .message = row, .is_stored = true};
+    notice.message.state = Waiting::retry;  // the poller takes none that is still behind another
     // A notice whose time is up waits on only if a running call may still open its wait. The calls are read before
     // the wait, so a step that commits in between is seen in one of them.
     if (const auto keep_until = NoticeTerms(row).keep_until; now >= keep_until) {

@@ -76,7 +76,10 @@ void NoticeTry::fail(JobRows& rows, const Job& job, Failure failure) {
     row.message.headers["ce-id"] = cause.id;
   }
   put_off_message(rows, retry, row, job, std::move(failure), context.log);
-  if (row.state == Waiting::parked) row.version = parked_notice_version;
+  if (row.state == Waiting::parked) {
+    rows.remove_pending(name());  // which wakes the next one of its stream
+    row.version = parked_notice_version;
+  }
   store_notice(rows, *this, row);
 }
 
@@ -175,12 +178,12 @@ void NoticeJob::record(JobRows& rows) {
 void NoticeJob::wake_next_in_line(JobRows& rows) const {
   const auto& own = rows.find_pending(notice_.name());
   if (own && own->keeps_its_place()) return;
-  std::map<StreamName, std::string> streams;
+  std::vector<std::string> ids;
   for (const auto& other : rows.notices_in_line) {
     if (other.aggregate != notice_.message.aggregate || other.stream == notice_.message.stream) continue;
-    if (other.waits_for == WaitsFor::turn && other.due_at > rows.now) streams[other.stream] = other.aggregate;
+    if (other.waits_for == WaitsFor::turn && other.due_at > rows.now) ids.push_back(other.message_id);
   }
-  if (!streams.empty()) rows.transaction.pending().wake_notices(notice_.name().first, streams);
+  if (!ids.empty()) rows.transaction.pending().wake_untried(notice_.name().first, ids);
 }
 
 void NoticeJob::record_try(JobRows& rows) {

@@ -39,8 +39,7 @@ class FailingTransaction final : public Transaction {
     std::string batch = "batch";
     if (!question.keys.empty()) batch += "+deliveries";
     if (!question.commands.empty()) batch += "+commands";
-    if (!question.timers.empty()) batch += "+timers";
-    if (!question.pending.empty()) batch += "+pending";
+    if (!question.pending.empty()) batch += question.pending.front().first == timer_queue ? "+timers" : "+pending";
     return use(batch).start_batch(question);
   }
   std::vector<SqlRow> sql(std::string_view text, Values values) override { return use("sql").sql(text, values); }

@@ -235,6 +235,11 @@ Area inbox_area() {
          transaction.pending().remove_waiting(RandomRows::notices, draw.few_of(draw.notice_ids));
          return std::string();
        }},
+      {"wake_untried",
+       [](RandomRows& draw, Transaction& transaction) {
+         transaction.pending().wake_untried(RandomRows::notices, draw.few_of(draw.notice_ids));
+         return std::string();
+       }},
       {"wake_notices",
        [](RandomRows& draw, Transaction& transaction) {
          std::map<StreamName, std::string> aggregates;

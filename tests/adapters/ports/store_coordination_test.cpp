@@ -10,7 +10,7 @@ using std::chrono::hours;
 using std::chrono::milliseconds;
 
 Deadline deadline(const std::string& step, TimePoint due_at) {
-  return {new_uuid(), step, "key", "saga", "cause", 3, "trace", due_at, 0};
+  return {new_uuid(), step, "key", "saga", "cause", 3, "trace", due_at};
 }
 
 TEST_P(StoreContract, GivesACallsNameToOneIdentityAndKeepsItsStartThroughARollback) {

@@ -43,7 +43,8 @@ TEST_F(CallStarts, EachCallerGetsItsOwnResultAndNoTransactionIsEmpty) {
       EXPECT_EQ(store->start_call({first}).name, first.name);
       first.answer = "paid";
       const Deadline timer{.id = new_uuid(), .step = "Resume", .saga_id = saga};
-      EXPECT_EQ(store->start_call({call(caller + "2", caller), false, {first}, timer}).name, caller + "2");
+      const auto retry = pending_timer(timer, PendingKind::command, {});
+      EXPECT_EQ(store->start_call({call(caller + "2", caller), false, {first}, retry}).name, caller + "2");
       return store->start_call({call("contested", caller)}).identity;
     });
     EXPECT_EQ(winners.size(), 1U);
@@ -51,7 +52,7 @@ TEST_F(CallStarts, EachCallerGetsItsOwnResultAndNoTransactionIsEmpty) {
     const auto calls = transaction->calls().of_saga(saga, "", "");
     EXPECT_EQ(calls.size(), 13U);
     EXPECT_EQ(std::ranges::count(calls, std::optional<std::string>("paid"), &CallRecord::answer), 6);
-    EXPECT_EQ(transaction->deadlines().armed(saga, 99).size(), 6U);
+    EXPECT_EQ(transaction->pending().list(timer_queue, {.saga_id = saga}, 99).size(), 6U);
   }
   EXPECT_EQ(
       value(*store_->begin(), "SELECT count(*) FROM fired WHERE id NOT IN (SELECT id FROM fired WHERE level = 'ROW')"),

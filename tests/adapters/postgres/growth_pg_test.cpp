@@ -29,6 +29,32 @@ std::ostream& operator<<(std::ostream& out, const Vacuumed& vacuumed) { return o
 
 class Growth : public ::testing::TestWithParam<Vacuumed> {
  protected:
+  static WaitingMessage notice(const std::string& payment, std::uint64_t version) {
+    const auto arrival = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now()) - std::chrono::seconds(1);
+    return {.message_id = payment + "-" + std::to_string(version),
+            .stream = {"Confirm", payment},
+            .version = version,
+            .due_at = arrival,
+            .step = "Confirm",
+            .first_failed_at = arrival,
+            .kind = PendingKind::notice,
+            .aggregate = "account"};
+  }
+  void store_notices_of_one_payment() {
+    std::vector<WaitingMessage> notices;
+    for (int version = 1; version <= many; ++version) notices.push_back(notice("busy", version));
+    const auto other = postgres::connect({.url = database_.service_url(), .application_name = "grown", .connections = 1});
+    {
+      const auto transaction = other->begin();
+      transaction->pending().put_waiting("notices", notices);
+      transaction->commit();
+    }
+    // The first reads pass the index entries of the rows as they were inserted, and mark them as dead.
+    EXPECT_EQ(other->begin()->pending().take_due("notices", notices.back().due_at, 10).size(), 1U);
+    EXPECT_EQ(other->begin()->pending().notices_in_line("notices", std::vector<std::string>{"account"}, 50).size(), 1U);
+    has_backlog_ = true;
+  }
+
   /// What participants and relays do all day, for one key.
   void round(const std::string& key) {
     const auto now =
@@ -82,6 +108,18 @@ class Growth : public ::testing::TestWithParam<Vacuumed> {
       EXPECT_TRUE(later->pending().take_due("tester", now, 10, std::vector<std::string>{"known"}).empty());
       later->pending().remove_waiting("tester", std::vector{key});
       later->commit();
+    }
+    {
+      // The first notices of a stream and of an aggregate are found without reading those behind them.
+      const auto poll = store_->begin();
+      const auto first = notice(key, 1);
+      poll->pending().put_waiting("notices", std::vector{first});
+      const auto heads = has_backlog_ ? 2U : 1U;
+      EXPECT_EQ(poll->pending().take_due("notices", now, 10).size(), heads);
+      EXPECT_EQ(poll->pending().notices_in_line("notices", std::vector<std::string>{"account"}, 50).size(), heads);
+      poll->pending().wake_untried("notices", std::vector{first.message_id});
+      poll->pending().remove_waiting("notices", std::vector{first.message_id});
+      poll->commit();
     }
     {
       const auto relay = store_->begin();
@@ -156,6 +194,7 @@ class Growth : public ::testing::TestWithParam<Vacuumed> {
   support::TemporaryDatabase database_;
   std::unique_ptr<Store> store_;
   Lease lease_;
+  bool has_backlog_ = false;
 };
 
 TEST_P(Growth, NoLookUpPlannedBesideFewRowsReadsAllOfThemLater) {
@@ -198,6 +237,9 @@ TEST_P(Growth, NoLookUpPlannedBesideFewRowsReadsAllOfThemLater) {
       "INSERT INTO quadrille.idempotency_keys SELECT 'scope', 'g' || g, '', 200, '', now() + interval '1 day' FROM "
       "generate_series(1, " +
       n + ") g");
+
+  store_notices_of_one_payment();
+  ASSERT_TRUE(embedded::await([&] { return connections() == 1; }, std::chrono::seconds(60)));
 
   const auto before = read_by_others();
   for (int i = 0; i < 10; ++i) round("grown" + std::to_string(i));

@@ -33,7 +33,7 @@ TEST_F(Outlooks, ShowOwnCommitsAtOnceAndOthersAfterASurvey) {
   const auto or_expired = [](TimePoint time) { return ::testing::AnyOf(time, TimePoint{}); };
   EXPECT_THAT(surveyed(), ::testing::FieldsAre(never, never, false, 1U, false, never));
   ASSERT_TRUE(eventually([&] { return store_->survey() >= now_ && store_->outlook().next_timer == never; }));
-  Deadline timer{.id = new_uuid(), .step = "Late", .key = "a", .saga_id = "saga", .due_at = now_ + 4h};
+  Deadline timer{.id = new_uuid(), .step = "Late", .key = "a", .saga_id = "saga", .due_at = now_ + 2h};
   const Deadline later{.id = new_uuid(), .step = "Later", .due_at = now_ + 5h};
   for (const auto& write : std::vector<std::function<void(Deadlines&)>>{
            [&](Deadlines& all) { all.arm(std::vector{timer, later}); },

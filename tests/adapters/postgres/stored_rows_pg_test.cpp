@@ -156,7 +156,7 @@ TEST_F(StoredRows, CallsOfStepOutsideGetTheMeaningOfStepCall) {
 TEST_F(StoredRows, WorkThatMayHaveMadeAnUnrecordedCallWaitsForAnOperator) {
   given(migrations_of_format_2, work_of("till-0/1a2b3c4d"));
   upgrade();
-  EXPECT_EQ(rows("SELECT message_id, state, stuck FROM quadrille.waiting ORDER BY 1"),
+  EXPECT_EQ(rows("SELECT message_id, state, stuck FROM quadrille.waiting WHERE consumer = 'till' ORDER BY 1"),
             "behind|3|f\nparked|4|t\nretry|4|t\n");
   EXPECT_THAT(begin()->pending().find_waiting("till", "retry").value_or(WaitingMessage{}).reason,
               ::testing::EndsWith("check at the provider, then retry. Last error: no answer"));
@@ -166,7 +166,7 @@ TEST_F(StoredRows, WorkThatMayHaveMadeAnUnrecordedCallWaitsForAnOperator) {
 TEST_F(StoredRows, WorkOfAReleaseWithCallRecordsGoesOn) {
   given(migrations_of_format_8, work_of("till-0/1a2b3c4d+s+c") + "; UPDATE quadrille.attempts SET crashes = 3");
   upgrade();
-  EXPECT_EQ(rows("SELECT message_id, state, reason FROM quadrille.waiting ORDER BY 1"),
+  EXPECT_EQ(rows("SELECT message_id, state, reason FROM quadrille.waiting WHERE consumer = 'till' ORDER BY 1"),
             "behind|3|\nparked|4|declined\nretry|1|no answer\n");
   EXPECT_THAT(suspended_jobs(), ::testing::IsEmpty());
 }
