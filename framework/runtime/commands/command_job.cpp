@@ -143,7 +143,7 @@ bool CommandJob::admit(JobRows& rows) {
   return !continues_saga || join_saga(rows);
 }
 
-bool CommandJob::join_earlier_attempt(const JobRows& rows) {
+bool CommandJob::join_earlier_attempt(JobRows& rows) {
   const CallRecord* earlier = nullptr;
   bool has_open_call = false;
   for (const auto& call : rows.calls) {

@@ -59,7 +59,7 @@ class CommandJob : public Job {
 
  private:
   /// Continues an earlier attempt that has made a call. False if the job must not run.
-  [[nodiscard]] bool join_earlier_attempt(const JobRows& rows);
+  [[nodiscard]] bool join_earlier_attempt(JobRows& rows);
   void store_response(JobRows& rows, const Decision& decision);
   [[nodiscard]] std::optional<IdempotencyKeys::Entry> response_to_store(const Decision& decision) const;
   /// Keeps the pending message that resumes the command for as long as a call of it is open.

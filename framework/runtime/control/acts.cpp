@@ -132,7 +132,7 @@ bool Acts::fire_timer(const std::string& saga_id, const std::string& step,
   const auto transaction = store_.begin();
   const auto now = clock_.now();
   auto timers = transaction->deadlines().hurry(saga_id, step, now);
-  for (auto& timer : timers) {
+  for (auto timer : timers) {
     timer.traceparent = cancelled_by(hand_, in_last_rounds(Scope::of(timer.traceparent), leave_loops)).into(timer.traceparent);
     transaction->deadlines().remove(timer.id);
     transaction->deadlines().arm(std::span(&timer, 1));

@@ -79,7 +79,8 @@ bool is_as_polled(JobRows& rows, const WaitingMessage& polled, const Job& job) {
   if (!row || row->state == Waiting::parked || row->waits_for == WaitsFor::removal) return false;
   if (row->attempts != polled.attempts || row->stuck != polled.stuck) return false;
   // A wait moves the due time without counting an attempt. A step that has run meanwhile is still recorded.
-  return !job.needs_run() || row->due_at <= std::max(polled.due_at, rows.now);
+  const bool has_run = job.result.decision() != nullptr || job.result.failure() != nullptr;
+  return has_run || row->due_at <= std::max(polled.due_at, rows.now);
 }
 
 void finish_message(JobRows& rows, const std::string& queue, const WaitingMessage& message, const Job& job,

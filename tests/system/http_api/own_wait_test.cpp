@@ -61,6 +61,7 @@ class OwnWaits : public stall::Stall {
   }
   void make_due(const std::string& timer, const std::string& seat) {
     as_owner("UPDATE quadrille.deadlines SET due_at = now() WHERE step = '" + timer + "' AND key = '" + seat + "'");
+    as_owner("UPDATE quadrille.waiting SET due_at = now() WHERE step = '" + timer + "' AND aggregate = '" + seat + "'");
   }
   bool reads(const std::string& query, const std::string& value) {
     return quadrille::eventually([&] { return as_owner(query) == value; });
@@ -86,7 +87,9 @@ class OwnWaits : public stall::Stall {
   /// The reasons of the parked notices, once no other notice is left.
   std::string parked() {
     EXPECT_TRUE(stores(0, "state <> 4"));
-    return as_owner("SELECT coalesce(string_agg(key || ': ' || reason, ' ' ORDER BY key), '') FROM quadrille.waiting");
+    return as_owner(
+        "SELECT coalesce(string_agg(key || ': ' || reason, ' ' ORDER BY key), '') FROM quadrille.waiting WHERE state = "
+        "4");
   }
   /// Until `is_busy_` is cleared, the provider of `confirm` asks for a long pause.
   void let_the_provider_be_busy() {
@@ -118,10 +121,9 @@ TEST_F(OwnWaits, PaymentThatWaitsForTheCallOfAReminderGoesBeforeItsTimeout) {
   notify("/paid", "1");
   ASSERT_TRUE(stores(1, "waits_for = 'call'"));
   make_due("Expire", "1");
-  const std::string due_time = "SELECT due_at FROM quadrille.deadlines WHERE step = 'Expire' AND key = '1'";
-  const auto due_at = as_owner(due_time);
   await_sweep();
-  EXPECT_EQ(as_owner(due_time), due_at) << "the timeout has been tried";
+  EXPECT_EQ(as_owner("SELECT attempts FROM quadrille.waiting WHERE step = 'Expire' AND aggregate = '1'"), "0")
+      << "the timeout has been tried";
   box_.loses_reminders = false;
   make_due("Remind", "1");
   EXPECT_EQ(end_of("1"), "seat.Paid") << "the reminder does not wait for the notice";

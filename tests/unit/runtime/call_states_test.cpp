@@ -63,7 +63,7 @@ class CallScene {
       runtime::end_lost_calls(part_, *batch.front(), batch, rows);
     } else if (rule == "roll_back") {
       if (has("proof")) runtime::store_proofs_of_commit(transaction, word("proof", ""), {{{"saga", "key"}, call_}});
-      runtime::list_rolled_back_calls(transaction, timer(), now_);
+      runtime::list_rolled_back_calls(transaction, pending_timer(timer(), PendingKind::command, now_), now_);
     } else if (rule == "resubmit") {
       runtime::list_calls_of_other_bodies(rows, "job", "new");
     } else if (rule == "renew") {

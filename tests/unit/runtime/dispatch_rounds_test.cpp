@@ -62,7 +62,8 @@ class Dispatching : public EngineBench {
     engine_ = std::make_unique<runtime::Engine>(
         runtime::Engine::Context{*part_, store_, lanes_, clock_, log_, instruments_, *this, [](const auto&) {}},
         settings_);
-    dispatcher_ = std::make_unique<runtime::Dispatcher>(*engine_, broker_, retry_, 0ms, layout, nullptr);
+    dispatcher_ = std::make_unique<runtime::Dispatcher>(*engine_, broker_, retry_, 0ms, layout,
+                                                        runtime::WaitingRoom::JobMakers());
     EXPECT_EQ(round(), layout.partitions == 1 ? " listen:0" : " listen:01");
   }
   /// Its token is the sale.

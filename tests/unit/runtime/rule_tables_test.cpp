@@ -176,7 +176,7 @@ TEST(RuleTables, ANoticeFollowsTheEarlierOnesOfItsAggregateAndSaga) {
   EXPECT_FALSE(is_behind(notice("b", 1, "s")));
   EXPECT_FALSE(is_behind(notice("a", 1, "t"), BatchStart::max_notices_in_line - 1));
   EXPECT_TRUE(is_behind(notice("a", 1, "t"), BatchStart::max_notices_in_line));
-  EXPECT_TRUE(may_concern_saga(notice("a", 1, "t"), ""));
+  EXPECT_TRUE(is_ahead(notice("a", 1, "t"), {"a", "", 2}));
   EXPECT_EQ(notice_stream("Pay", std::string(500, 'k')).key.size(), 500U);
   EXPECT_EQ(notice_stream("Pay", std::string(501, 'k')).key.size(), 64U);
 }

@@ -16,7 +16,7 @@ class SqlSession : public EngineBench {
  protected:
   SqlSession() {
     job_->attempt.begin();
-    job_->attempt.vouch_for_admission({});
+    job_->optimistic_versions.emplace();
   }
 
   /// What the database is asked, and what the run leaves to the engine. `!` marks a statement without a savepoint.

@@ -23,7 +23,9 @@ class Polls : public EngineBench {
   runtime::WaitingRoom& room() {
     if (!room_)
       room_ = std::make_unique<runtime::WaitingRoom>(engine(), beginning_, retry_,
-                                                     [](auto&, const auto&) { return std::vector<runtime::JobPtr>(); });
+                                                     runtime::WaitingRoom::JobMakers{.notices = [](auto&, const auto&) {
+                                                       return std::vector<runtime::JobPtr>();
+                                                     }});
     return *room_;
   }
   void poll() {

@@ -113,8 +113,8 @@ class WatchedInbox final : public Inbox, public AppliedVersions, public PendingM
   }
   void remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) override {
     auto& done = ledger_.work.done_waiting;
-    const bool are_notices = consumer.ends_with(runtime::notice_queue(""));
-    if (!are_notices) done.insert(done.end(), message_ids.begin(), message_ids.end());
+    const bool are_events = !consumer.ends_with(runtime::notice_queue("")) && consumer != timer_queue;
+    if (are_events) done.insert(done.end(), message_ids.begin(), message_ids.end());
     inner_.pending().remove_waiting(consumer, message_ids);
   }
   [[nodiscard]] std::vector<WaitingMessage> look(std::string_view consumer, const Filter& filter,
