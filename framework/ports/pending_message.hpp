@@ -106,7 +106,7 @@ struct WaitingMessage {
   /// If it is stored behind an older message of its stream, it rests there, so that no poll has to read past it.
   [[nodiscard]] bool may_rest_behind() const {
     if (attempts > 0 || stuck || stream.category.empty() || !left_type.empty()) return false;
-    return state == Waiting::behind || kind == PendingKind::notice || kind == PendingKind::timer;
+    return state == Waiting::behind || kind == PendingKind::notice;
   }
   /// It runs in the queue of its aggregate instead of that of its stream.
   [[nodiscard]] bool has_own_queue() const {

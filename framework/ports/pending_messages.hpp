@@ -54,6 +54,13 @@ class PendingMessages {
   [[nodiscard]] virtual std::vector<WaitingMessage> notices_in_line(std::string_view consumer,
                                                                     std::span<const std::string> aggregates,
                                                                     std::size_t limit);
+  /// The pending timers of these sagas on these aggregates. Locks nothing.
+  struct SagaOnAggregate {
+    std::string saga_id;
+    std::string aggregate;
+    auto operator<=>(const SagaOnAggregate&) const = default;
+  };
+  [[nodiscard]] virtual std::vector<WaitingMessage> timers_of(const std::set<SagaOnAggregate>& sagas);
   virtual void remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) = 0;
   /// Makes the notices of these streams due, unless they have failed, and gives each the aggregate of its stream.
   virtual void wake_notices(std::string_view consumer, const std::map<StreamName, std::string>& aggregates);

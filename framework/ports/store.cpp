@@ -72,6 +72,12 @@ std::vector<WaitingMessage> PendingMessages::notices_in_line(std::string_view co
   return in_line;
 }
 
+std::vector<WaitingMessage> PendingMessages::timers_of(const std::set<SagaOnAggregate>& sagas) {
+  auto timers = list(timer_queue, {.kind = PendingKind::timer}, SIZE_MAX);
+  std::erase_if(timers, [&](const WaitingMessage& timer) { return !sagas.contains({timer.saga_id, timer.aggregate}); });
+  return timers;
+}
+
 void PendingMessages::wake_notices(std::string_view consumer, const std::map<StreamName, std::string>& aggregates) {
   for (const auto& [stream, aggregate] : aggregates)
     for (auto& notice : following(consumer, {{stream, 0}}, SIZE_MAX)) {

@@ -49,14 +49,12 @@ constexpr Statement move_timers{
     "UPDATE quadrille.deadlines SET due_at = to_timestamp($5::bigint / 1000000.0) WHERE " MATCHING_TIMERS};
 // This follows one of those two, with a snapshot of its own, and so finds a timer that has become pending meanwhile.
 constexpr Statement end_pending_timers{"cancel or move timers that are due", R"(
-  UPDATE quadrille.waiting SET waits_for = 'removal', state = )" STATE_RETRY R"(, due_at = 'epoch',
+  UPDATE quadrille.waiting w SET waits_for = 'removal', state = )" STATE_RETRY R"(, due_at = 'epoch',
     moved_to = to_timestamp(nullif($5::text, '')::bigint / 1000000.0)
-  WHERE consumer = '/timers' AND message_id = ANY (ARRAY(
-    SELECT w.message_id FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) AS g (step, aggregate, saga, item)
-    CROSS JOIN LATERAL (SELECT * FROM quadrille.waiting w
-      WHERE (w.kind = 'timer') IS TRUE AND w.aggregate COLLATE "C" = g.aggregate OFFSET 0) AS w
-    WHERE w.step = g.step AND g.saga IN ('', w.saga_id) AND position(convert_to(g.item, 'UTF8') IN w.headers) > 0
-      AND (w.waits_for <> 'removal' OR w.moved_to IS NOT NULL))))"};
+  WHERE (kind = 'timer') IS TRUE AND aggregate COLLATE "C" = ANY ($2::text[]) AND (waits_for <> 'removal' OR moved_to IS NOT NULL)
+    AND EXISTS (SELECT FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) AS g (step, aggregate, saga, item)
+      WHERE g.step = w.step AND g.aggregate = w.aggregate AND g.saga IN ('', w.saga_id)
+        AND position(convert_to(g.item, 'UTF8') IN w.headers) > 0 OFFSET 0))"};
 // An order or a condition that another index serves would let the planner read all of that index.
 constexpr Statement find_armed{"find deadlines of a saga", "SELECT " DEADLINE_COLUMNS
                                                            "FROM quadrille.deadlines WHERE saga_id = $1 "

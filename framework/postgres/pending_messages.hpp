@@ -25,6 +25,7 @@ class PostgresPendingMessages final : public PendingMessages {
   [[nodiscard]] std::vector<WaitingMessage> notices_in_line(std::string_view consumer,
                                                             std::span<const std::string> aggregates,
                                                             std::size_t limit) override;
+  [[nodiscard]] std::vector<WaitingMessage> timers_of(const std::set<SagaOnAggregate>& sagas) override;
   void wake_notices(std::string_view consumer, const std::map<StreamName, std::string>& aggregates) override;
   void wake_untried(std::string_view consumer, std::span<const std::string> message_ids) override;
   void remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) override;

@@ -40,21 +40,21 @@ constexpr Statement wake_awaited{"wake the notices whose wait has opened", R"(
   WHERE consumer || '' = $1 AND category = $2 AND key = $3
     AND ((attempts = 0 AND NOT stuck) OR (stuck AND waits_for = 'saga')))"};
 
-constexpr Statement wake_by_id{"wake pending messages", R"(
+constexpr Statement wake_by_id{"wake a pending message", R"(
   UPDATE quadrille.waiting SET due_at = first_failed_at
-  WHERE consumer = $1 AND message_id = ANY ($2::text[]) AND (attempts = 0 AND NOT stuck) IS TRUE)"};
+  WHERE consumer = $1 AND message_id = $2 AND (attempts = 0 AND NOT stuck) IS TRUE)"};
 
 // The lock keeps an older message until this commits, so the trigger of its removal sees the one that rests. A message
-// whose older ones are all running stays due.
+// whose older ones are all running stays due. This transaction has just written the rows, so their ctid holds.
 constexpr Statement rest_behind_older{"let messages rest behind older ones", R"(
   UPDATE quadrille.waiting SET state = )" STATE_BEHIND R"(, due_at = first_failed_at + interval '5 minutes'
-  WHERE consumer = $1 AND message_id = ANY (ARRAY(
-    SELECT w.message_id FROM unnest($2::text[]) AS given (id)
-    CROSS JOIN LATERAL (SELECT * FROM quadrille.waiting w WHERE w.consumer = $1 AND w.message_id = given.id OFFSET 0) AS w
+  WHERE ctid = ANY (ARRAY(
+    SELECT w.ctid FROM unnest($2::text[]) AS given (id)
+    CROSS JOIN LATERAL (SELECT ctid, * FROM quadrille.waiting w WHERE w.consumer = $1 AND w.message_id = given.id OFFSET 0) AS w
     CROSS JOIN LATERAL (SELECT FROM quadrille.waiting o
       WHERE o.consumer || '' = $1 AND o.category = w.category AND o.key = w.key AND o.version < w.version
       ORDER BY o.version LIMIT 1 FOR KEY SHARE SKIP LOCKED) AS older
-    WHERE w.attempts = 0 AND NOT w.stuck AND (w.state = )" STATE_BEHIND R"( OR w.kind IN ('notice', 'timer')))))"};
+    WHERE w.attempts = 0 AND NOT w.stuck AND (w.state = )" STATE_BEHIND R"( OR w.kind = 'notice'))))"};
 
 // The recursion finds the distinct steps in the index, so the backlog of one step is not read to reach another.
 // Earlier items hold up only a message in the state `behind`, because any other may be able to join them.
@@ -163,6 +163,11 @@ constexpr const char* waiting_notices = R"(
     ORDER BY w.version LIMIT $3::bigint) AS w
   ORDER BY w.version)";
 
+constexpr const char* timers_of_sagas = R"(
+  SELECT w.* FROM unnest($1::text[], $2::text[]) AS s (aggregate, saga_id) CROSS JOIN LATERAL (
+    SELECT * FROM quadrille.waiting w
+    WHERE (w.kind = 'timer') IS TRUE AND w.aggregate COLLATE "C" = s.aggregate AND w.saga_id COLLATE "C" = s.saga_id OFFSET 0) AS w)";
+
 // A trigger then makes the next message of its stream due.
 constexpr Statement remove{"remove from the pending messages",
                            "DELETE FROM quadrille.waiting WHERE consumer = $1 AND message_id = $2"};
@@ -209,6 +214,7 @@ struct PendingQueries {
   PendingQuery following{"find the next pending messages", following_messages, Payloads::first_2_mb, reads};
   PendingQuery untried{"find pending messages that have not run", untried_messages, Payloads::none, reads};
   PendingQuery notices{"find the notices that are in line", waiting_notices, Payloads::none, reads};
+  PendingQuery timers{"find the pending timers of sagas", timers_of_sagas, Payloads::none, reads};
   PendingQuery look{"check for pending messages", filtered_messages, Payloads::first_2_mb, reads};
   PendingQuery list{"list pending messages", filtered_messages, Payloads::none, reads};
   PendingQuery lock{"find in the pending messages", locked_messages, Payloads::all};
@@ -262,7 +268,6 @@ void PostgresPendingMessages::put_waiting(std::string_view consumer, std::span<c
 
 void PostgresPendingMessages::add_waiting(std::string_view consumer, std::span<const WaitingMessage> messages) {
   store_pending(session_, consumer, messages, IfStored::keep);
-  rest_behind(session_, consumer, messages);
 }
 
 std::vector<WaitingMessage> PostgresPendingMessages::take_due(std::string_view consumer, TimePoint now,
@@ -320,6 +325,16 @@ std::vector<WaitingMessage> PostgresPendingMessages::notices_in_line(std::string
   return to_pending(session_.run(ask_notices_in_line(consumer, aggregates, limit)));
 }
 
+std::vector<WaitingMessage> PostgresPendingMessages::timers_of(const std::set<SagaOnAggregate>& sagas) {
+  BinaryArray aggregates;
+  BinaryArray saga_ids;
+  for (const auto& saga : sagas) {
+    aggregates.add(saga.aggregate);
+    saga_ids.add(saga.saga_id);
+  }
+  return to_pending(session_.run(pending_queries().timers.with({aggregates, saga_ids})));
+}
+
 void PostgresPendingMessages::wake_notices(std::string_view consumer,
                                            const std::map<StreamName, std::string>& aggregates) {
   for (const auto& [stream, aggregate] : aggregates)
@@ -327,7 +342,7 @@ void PostgresPendingMessages::wake_notices(std::string_view consumer,
 }
 
 void PostgresPendingMessages::wake_untried(std::string_view consumer, std::span<const std::string> message_ids) {
-  session_.later(wake_by_id, {std::string(consumer), array_of(message_ids)});
+  for (const auto& id : message_ids) session_.later(wake_by_id, {std::string(consumer), id});
 }
 
 void PostgresPendingMessages::remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) {

@@ -1,7 +1,7 @@
 -- A timer that is due, a withdrawal and the retry of a command are pending messages of the consumer '/timers'.
 -- `deadlines` keeps only the timers that have not run.
 ALTER TABLE quadrille.waiting ADD COLUMN moved_to timestamptz;
-CREATE INDEX waiting_timers ON quadrille.waiting (aggregate COLLATE "C") WHERE (kind = 'timer') IS TRUE;
+CREATE INDEX waiting_timers ON quadrille.waiting (aggregate COLLATE "C", saga_id COLLATE "C") WHERE (kind = 'timer') IS TRUE;
 
 -- Up to format 8, the name of the step had the kind of the work. A timer that had crashed the process was due in 100 years.
 WITH moved AS (

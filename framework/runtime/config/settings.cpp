@@ -156,8 +156,8 @@ void add_behaviour(CLI::App& app, Settings& settings) {
       ->check(CLI::Range(1, 10'000))
       ->capture_default_str();
   app.add_option("--max-attempts", settings.max_attempts,
-                 "Attempts of a step before its message is parked (dead-lettered); a compensation is reported as stuck "
-                 "instead and keeps retrying")
+                 "Attempts of a step before its message is parked (dead-lettered); a compensation or a timer is "
+                 "reported as stuck instead and keeps retrying")
       ->envname("QUADRILLE_MAX_ATTEMPTS")
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();

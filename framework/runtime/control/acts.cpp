@@ -131,19 +131,24 @@ bool Acts::fire_timer(const std::string& saga_id, const std::string& step,
                       const std::map<std::string, std::uint32_t>& leave_loops) {
   const auto transaction = store_.begin();
   const auto now = clock_.now();
+  const auto calls = transaction->calls().of_saga(saga_id, step, "");
+  const auto as_cancellation = [&](Deadline timer) {
+    // The key of a call that the timer has made depends on the round.
+    if (std::ranges::count(calls, timer.id, &CallRecord::job) == 0)
+      timer.traceparent = cancelled_by(hand_, in_last_rounds(Scope::of(timer.traceparent), leave_loops)).into(timer.traceparent);
+    return timer;
+  };
   auto timers = transaction->deadlines().hurry(saga_id, step, now);
-  for (auto timer : timers) {
-    timer.traceparent = cancelled_by(hand_, in_last_rounds(Scope::of(timer.traceparent), leave_loops)).into(timer.traceparent);
+  for (const auto& timer : timers) {
     transaction->deadlines().remove(timer.id);
-    transaction->deadlines().arm(std::span(&timer, 1));
+    transaction->deadlines().arm(std::vector{as_cancellation(timer)});
   }
-  // A timer that is pending stays as it is. It may have made an outside call, whose key depends on the round.
   for (auto& row : pending_timers(transaction->pending(), saga_id, step)) {
     if (row.waits_for == WaitsFor::removal) continue;
+    row.message = pending_timer(as_cancellation(timers.emplace_back(timer_in(row))), row.kind, now).message;
     row.due_at = std::min(row.due_at, now);
     row.state = Waiting::retry;
     transaction->pending().put_waiting(timer_queue, std::span(&row, 1));
-    timers.push_back(timer_in(row));
   }
   if (timers.empty()) return false;
   finish_cancel(*transaction, timers.front());
@@ -185,11 +190,15 @@ void Acts::cancel_timer(const std::string& saga_id, const std::string& step) {
   };
   // Each of these waits for a timer that is being recorded. Meanwhile one may fall due, or be armed again after a move.
   remove_armed();
-  for (const auto& row : pending_timers(transaction->pending(), saga_id, step))
+  for (const auto& row : pending_timers(transaction->pending(), saga_id, step)) {
     transaction->pending().remove_waiting(timer_queue, std::span(&row.message_id, 1));
+    abandon_calls(*transaction, row);
+    if (row.stuck) say_resumed(*transaction, speaker_, row, v1::StepResumed::HANDLED, hand_.why, clock_.now());
+  }
   remove_armed();
   record(*transaction, "cancel-timer:" + step, saga_id);
   transaction->commit();
+  store_.ring();
 }
 
 void Acts::finish_cancel(Transaction& transaction, const Deadline& timer) {

@@ -44,13 +44,16 @@ Dispatcher::Dispatcher(Engine& engine, Broker& broker, const RetryPolicy& retry,
     importers_.emplace_back(engine, broker, retry, std::move(consumer));
   static_cast<void>(guarded(failures_, [this] { follow_versions(); }));  // before this instance records anything
   if (engine.settings().drive == Drive::steps) return;
-  waiting_room_.polled().start([this, failures = 0U]() mutable {
+  waiting_room_.polled().start([this, failures = 0U, timer_failures = 0U]() mutable {
     bool found = false;
-    const auto pause = guarded(failures, [&] {
+    auto pause = guarded(failures, [&] {
       defer(waiting_room_.withdraw_waiting_for_calls());
       found = waiting_room_.poll(share_);
-      if (waiting_room_.poll_timers()) found = true;
     });
+    if (!pause) return pause;
+    // An error of the other poll must not stop the timeouts.
+    const auto timer_pause = guarded(timer_failures, [&] { found |= waiting_room_.poll_timers(); });
+    pause = timer_pause ? std::max(pause, timer_pause) : timer_pause;
     extend_ack_deadlines();  // the other loop may be waiting for the database
     return pause && !found ? std::max(*pause, poll_) : pause;
   });

@@ -66,10 +66,6 @@ void put_off_timed(JobRows& rows, const RetryPolicy& retry, WaitingMessage messa
                    const telemetry::Log& log) {
   failure.step = message.step;
   put_off_message(rows, retry, message, job, std::move(failure), log);
-  // A timer that has had its turn leaves its stream, so that a failing reminder does not hold up the expiry.
-  rows.remove_pending({timer_queue, message.message_id});
-  message.stream = {};
-  message.version = 0;
   rows.transaction.pending().put_waiting(timer_queue, std::span(&message, 1));
   rows.pending[{timer_queue, message.message_id}] = message;
 }

@@ -1,5 +1,6 @@
 #include "runtime/timers/due_timers.hpp"
 
+#include "core/busy.hpp"
 #include "runtime/commands/command_job.hpp"
 #include "runtime/commands/submitted_calls.hpp"
 #include "runtime/inbox/left_to_newer.hpp"
@@ -37,7 +38,7 @@ DueTimers::DueTimers(Engine& engine, const RetryPolicy& retry)
       futile_(futile_waits(context_.part, engine.settings().step_limits)) {}
 
 std::vector<JobPtr> DueTimers::jobs_for(JobSource& poller, std::vector<WaitingMessage> due) const {
-  if (engine_.settings().catches_up) hold_back(due);
+  hold_back(due);
   std::ranges::stable_sort(due, {}, &WaitingMessage::due_at);
   std::vector<JobPtr> jobs;
   for (auto& message : due) {
@@ -52,14 +53,16 @@ std::vector<JobPtr> DueTimers::jobs_for(JobSource& poller, std::vector<WaitingMe
   return jobs;
 }
 
-void DueTimers::hold_back(std::vector<WaitingMessage>& due) const {
+void DueTimers::hold_back(std::vector<WaitingMessage>& due) const try {
   std::vector<Deadline> timers;
   for (const auto& message : due)
     if (message.kind == PendingKind::timer && message.waits_for != WaitsFor::removal)
       timers.push_back(timer_in(message));
   if (timers.empty()) return;
   const auto transaction = context_.store.begin();
-  const auto work = work_before(timers, *transaction, context_.part.name(), abilities_);
+  auto work = work_before(timers, *transaction, context_.part.name(), abilities_);
+  if (!engine_.settings().catches_up)
+    std::erase_if(work.messages, [](const WaitingMessage& message) { return message.kind != PendingKind::timer; });
   std::set<PendingName> held;
   for (const auto& timer : timers)
     if (what_holds(timer, work, futile_) != nullptr) held.emplace(timer_queue, timer.id);
@@ -68,6 +71,7 @@ void DueTimers::hold_back(std::vector<WaitingMessage>& due) const {
 
   const std::vector<PendingName> names(held.begin(), held.end());
   const auto now = context_.clock.now();
+  transaction->limit_lock_waits(std::chrono::milliseconds(20));  // a batch cancels timers in another order
   std::vector<WaitingMessage> later;
   for (auto& [name, row] : transaction->start_batch({.pending = names}).pending) {
     if (!row || row->waits_for == WaitsFor::removal || row->due_at > now) continue;
@@ -76,6 +80,8 @@ void DueTimers::hold_back(std::vector<WaitingMessage>& due) const {
   }
   if (!later.empty()) transaction->pending().put_waiting(timer_queue, later);
   transaction->commit();
+} catch (const Busy&) {
+  context_.log.debug("another transaction is changing a timer; the next poll looks again");
 }
 
 void DueTimers::end_without_command(const WaitingMessage& message) const {

@@ -1,7 +1,6 @@
 #include "runtime/timers/sweeper.hpp"
 
 #include "runtime/common/ends_process.hpp"
-#include "runtime/timers/timer_rule.hpp"
 
 #include <algorithm>
 
@@ -34,22 +33,29 @@ std::optional<std::chrono::milliseconds> Sweeper::step() {
   return interval;
 }
 
-bool Sweeper::sweep() {
+std::vector<Deadline> Sweeper::take_due(Transaction& transaction, TimePoint time) const {
   constexpr std::size_t page = 1000;
+  // A second instance would skip the rows that the first one has locked, and move a saga's later timer first.
+  const std::string lock = "timers\x1f";
+  if (!transaction.key_locks().lock(std::span(&lock, 1)).busy.empty()) return {};
+  return transaction.deadlines().take_due(time, page, steps_);
+}
+
+bool Sweeper::sweep() {
   const auto& context = engine_.context();
   auto& store = context.store;
   const auto now = context.clock.now();
   const bool may_be_due = !steps_.empty() && store.outlook().timers_from() <= now;
-  const auto seen = may_be_due ? store.begin()->deadlines().take_due(now, page, steps_) : std::vector<Deadline>();
+  const auto seen = may_be_due ? take_due(*store.begin(), now) : std::vector<Deadline>();
   dispatcher_.catch_up(seen.empty() ? TimePoint{} : seen.back().due_at);
   const auto until = std::min(now, engine_.environment().backlog.received_until.load());
   if (seen.empty() || seen.front().due_at > until) return false;
 
   const auto transaction = store.begin();
   std::vector<WaitingMessage> due;
-  for (const auto& timer : transaction->deadlines().take_due(until, page, steps_)) {
+  for (const auto& timer : take_due(*transaction, until)) {
     transaction->deadlines().remove(timer.id);
-    due.push_back(due_timer(timer, now));
+    due.push_back(pending_timer(timer, PendingKind::timer, now));
   }
   if (due.empty()) return false;
   transaction->pending().add_waiting(timer_queue, due);

@@ -7,7 +7,7 @@
 namespace quadrille::runtime {
 
 /// Turns the timers that are due into pending messages, once the participant has what the broker held at their time.
-/// Several instances may do so at once.
+/// Every instance does so, one at a time.
 class Sweeper final {
  public:
   Sweeper(Engine& engine, Dispatcher& dispatcher);
@@ -19,6 +19,8 @@ class Sweeper final {
  private:
   /// False if no timer could be moved.
   [[nodiscard]] bool sweep();
+  /// The oldest timers that are due at that time. None while another instance takes them.
+  [[nodiscard]] std::vector<Deadline> take_due(Transaction& transaction, TimePoint time) const;
 
   Engine& engine_;
   Dispatcher& dispatcher_;

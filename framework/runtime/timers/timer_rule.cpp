@@ -4,7 +4,6 @@
 #include "core/key.hpp"
 #include "core/scope.hpp"
 #include "core/time_text.hpp"
-#include "core/uuid.hpp"
 #include "runtime/exports/exports.hpp"
 #include "runtime/webhooks/notice_order.hpp"
 
@@ -27,6 +26,16 @@ bool notice_goes_before(const WaitingMessage& notice, const Deadline& timer, con
   return is_ahead(notice, place) && (notice.is_untried() || !is_cancellation_by_operator(timer));
 }
 
+bool timer_goes_before(const WaitingMessage& pending, const Deadline& timer) {
+  // One that has failed or put itself off may never succeed, and a failing reminder must not hold up the expiry.
+  const auto reason = pending.waits_for;
+  const bool only_waits = reason == WaitsFor::turn || reason == WaitsFor::call || reason == WaitsFor::catch_up;
+  if (pending.stuck || !only_waits || pending.saga_id != timer.saga_id) return false;
+  const auto other = timer_in(pending);
+  if (other.key != timer.key || other.due_at >= timer.due_at || is_cancellation_by_operator(timer)) return false;
+  return Scope::of(other.traceparent).item_text() == Scope::of(timer.traceparent).item_text();
+}
+
 bool message_goes_before(const WaitingMessage& message, const Deadline& timer, const std::string& aggregate,
                          const FutileWaits& futile) {
   if (!message.is_untried()) return false;  // a timeout has to end a saga whose step keeps failing
@@ -45,22 +54,14 @@ bool message_goes_before(const WaitingMessage& message, const Deadline& timer, c
 const WaitingMessage* what_holds(const Deadline& timer, const WorkBeforeTimers& work, const FutileWaits& futile) {
   if (work.calling_jobs.contains(timer.id)) return nullptr;  // the others may be waiting for its call
   const PlaceInLine place{index_key(timer.key), timer.saga_id, arrival_of(timer)};
-  for (const auto& message : work.messages) {
-    const bool goes_before = message.kind == PendingKind::notice
-                                 ? notice_goes_before(message, timer, place)
-                                 : message_goes_before(message, timer, place.aggregate, futile);
-    if (goes_before) return &message;
-  }
+  const auto goes_before = [&](const WaitingMessage& message) {
+    if (message.kind == PendingKind::notice) return notice_goes_before(message, timer, place);
+    if (message.kind == PendingKind::timer) return timer_goes_before(message, timer);
+    return message_goes_before(message, timer, place.aggregate, futile);
+  };
+  for (const auto& message : work.messages)
+    if (goes_before(message)) return &message;
   return nullptr;
-}
-
-WaitingMessage due_timer(const Deadline& timer, TimePoint now) {
-  auto message = pending_timer(timer, PendingKind::timer, now);
-  if (is_cancellation_by_operator(timer)) return message;
-  message.stream = {"timer",
-                    name_uuid(timer.saga_id + "\n" + timer.key + "\n" + Scope::of(timer.traceparent).item_text())};
-  message.version = arrival_of(timer);
-  return message;
 }
 
 WorkBeforeTimers work_before(std::span<const Deadline> timers, Transaction& transaction, const std::string& participant,
@@ -68,7 +69,9 @@ WorkBeforeTimers work_before(std::span<const Deadline> timers, Transaction& tran
   std::vector<std::string> sagas;
   std::vector<std::string> keys;
   std::set<std::string> distinct_aggregates{""};  // that of a notice which has not been looked up yet
+  std::set<PendingMessages::SagaOnAggregate> owners;
   for (const auto& timer : timers) {
+    owners.insert({timer.saga_id, index_key(timer.key)});
     sagas.push_back(timer.saga_id);
     keys.push_back(timer.key);
     // A long key is stored in its shortened form too.
@@ -79,6 +82,12 @@ WorkBeforeTimers work_before(std::span<const Deadline> timers, Transaction& tran
   WorkBeforeTimers work{transaction.pending().untried(participant, sagas, keys, abilities)};
   auto notices = transaction.pending().notices_in_line(notice_queue(participant), aggregates, INT32_MAX);
   std::ranges::move(notices, std::back_inserter(work.messages));
+  // Usually a saga has only the timer that is asked about.
+  auto pending = transaction.pending().timers_of(owners);
+  std::map<std::string, std::size_t> counts;
+  for (const auto& timer : pending) ++counts[timer.saga_id];
+  std::erase_if(pending, [&](const WaitingMessage& timer) { return counts.at(timer.saga_id) == 1; });
+  std::ranges::move(pending, std::back_inserter(work.messages));
   if (work.messages.empty()) return work;
   work.calling_jobs = jobs_with_standing_calls(transaction.calls().of_jobs(aggregates, {}));
   return work;

@@ -15,13 +15,10 @@ struct WorkBeforeTimers {
   std::set<std::string> calling_jobs{};  ///< see jobs_with_standing_calls()
 };
 
-/// A timer acts on the absence of a message, so it must not overtake one that has come in time. Null if it may run.
+/// A timer acts on the absence of a message, so it must not overtake one that has come in time. Nor does an expiry
+/// after two hours overtake an approval after one. Null if the timer may run.
 [[nodiscard]] const WaitingMessage* what_holds(const Deadline& timer, const WorkBeforeTimers& work,
                                                const FutileWaits& futile = {});
-
-/// The pending message of a timer that has fallen due. The timers of one saga, aggregate and item share a stream, in
-/// the order of their times, so that an approval after an hour still precedes an expiry after two.
-[[nodiscard]] WaitingMessage due_timer(const Deadline& timer, TimePoint now);
 
 /// Reads what what_holds() needs for these timers.
 [[nodiscard]] WorkBeforeTimers work_before(std::span<const Deadline> timers, Transaction& transaction,

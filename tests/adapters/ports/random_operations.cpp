@@ -371,6 +371,11 @@ Area timer_area() {
        [](RandomRows& /*draw*/, Transaction& transaction) {
          return Text::in_any_order(transaction.pending().look(timer_queue, {}, no_limit));
        }},
+      {"timers_of",
+       [](RandomRows& draw, Transaction& transaction) {
+         return Text::in_any_order(
+             transaction.pending().timers_of({{draw.one_of(draw.sagas), draw.one_of(draw.keys)}}));
+       }},
       {"armed",
        [](RandomRows& draw, Transaction& transaction) {
          return Text::of(transaction.deadlines().armed(draw.one_of(draw.sagas), draw.page()));

@@ -87,6 +87,7 @@ class Growth : public ::testing::TestWithParam<Vacuumed> {
       EXPECT_EQ(later->events().load_rest(rests, "shape").size(), 1U);
       EXPECT_EQ(later->deadlines().armed(key, 10).size(), 1U);
       EXPECT_EQ(later->deadlines().hurry(key, "Late", now).size(), 1U);
+      EXPECT_TRUE(later->pending().timers_of({{key, key}}).empty());
       later->deadlines().change(std::vector{TimerChange{"Late", key, key, "", now}});
       EXPECT_TRUE(later->events().find(std::vector{new_uuid()}).empty());
       EXPECT_TRUE(later->calls().of_jobs(std::vector{key}, std::vector{key}).empty());

@@ -162,17 +162,17 @@ std::vector<Boundary> boundaries_of_the_clock() {
   std::vector<Boundary> all;
   const auto transition = [&](const std::string& by, int times, int before, const std::string& kind) {
     const auto add = [&](const std::string& point, int n, int recorded) {
-      all.push_back({point, n, {.id = kind + "-" + std::to_string(all.size())}, recorded, by == "waiting"});
+      all.push_back({point, n, {.id = kind + "-" + std::to_string(all.size())}, recorded, by == "person"});
     };
-    add(by + "_recorded", times, before);
-    add(by + "_over", times, before + 1);
+    add("waiting_recorded", times, before);
+    add("waiting_over", times, before + 1);
     for (const auto* point : {"published", "removed"}) add(point, events_up_to(before + 1), before + 1);
   };
   transition("timer", 1, 1, "mute");       // no answer in time: back
   transition("timer", 2, 2, "mute");       // the compensation said to be stuck, and commanded again
   transition("timer", 3, 3, "mute");       // and again
   transition("timer", 1, 3, "stalled");    // the pivot's patience is spent: STUCK
-  transition("waiting", 1, 4, "stalled");  // continued by a person
+  transition("person", 2, 4, "stalled");  // continued by a person, after that timer
   return all;
 }
 

@@ -25,8 +25,7 @@ class FaultPoints : public ShopFixture {
 
   /// Who is there at such a moment.
   static std::string victim_of(std::string_view point) {
-    const bool at_order = point.starts_with("command") || point.starts_with("timer");
-    return at_order ? "order" : "payment";
+    return point.starts_with("command") ? "order" : "payment";
   }
   void start_to_die(const std::string& victim, const char* point) {
     ::setenv("QUADRILLE_FAULT_POINT", point, 1);
@@ -74,13 +73,18 @@ TEST_F(FaultPoints, AreEachReachedAndSurvived) {
             0);
   system_.start_all();
   system_.await_all_ready();
+  std::vector<std::pair<const char*, std::string>> deaths;
   for (const char* point : runtime::fault_point_names) {
-    const auto victim = victim_of(point);
+    deaths.emplace_back(point, victim_of(point));
+    if (std::string_view(point).starts_with("waiting")) deaths.emplace_back(point, "order");  // in its timer
+  }
+  for (const auto& [point, victim] : deaths) {
+    const bool is_of_pending = std::string_view(point).starts_with("waiting");
     // A finished order cancels its timeout, so a timer only fires while the order cannot finish.
-    const bool needs_timeout = std::string_view(point).starts_with("timer");
+    const bool needs_timeout = is_of_pending && victim == "order";
     if (needs_timeout) system_.process("payment").kill();
     system_.process(victim).kill();
-    const bool needs_waiting = std::string_view(point).starts_with("waiting");
+    const bool needs_waiting = is_of_pending && !needs_timeout;
     if (needs_waiting) refuse_events(victim);
     start_to_die(victim, point);
     auto placed = std::async(std::launch::async, [&] { load.place(sagas_a_point); });

@@ -25,6 +25,12 @@ TEST(TimerRule, ATimerWaitsOnlyForMessagesThatCameInTimeAndHaveNotHadTheirTurn) 
   const auto tried = [&](WaitsFor waits_for, const std::string& saga = "own") {
     return WaitingMessage{.attempts = 1, .kind = notice, .saga_id = saga, .aggregate = "key", .waits_for = waits_for};
   };
+  const auto earlier_timer = [&](WaitsFor waits_for, const std::string& saga = "own") {
+    auto row = pending_timer({.id = "earlier", .key = "key", .saga_id = saga, .due_at = due - std::chrono::seconds(1)},
+                             PendingKind::timer, due);
+    row.waits_for = waits_for;
+    return row;
+  };
   struct Case {
     const char* name;
     Deadline timer;
@@ -44,6 +50,14 @@ TEST(TimerRule, ATimerWaitsOnlyForMessagesThatCameInTimeAndHaveNotHadTheirTurn) 
       {"stuck", usual, {.stuck = true, .saga_id = "own"}, false},
       {"before a timer with a standing call", calling, {.saga_id = "own"}, false},
       {"before an operator's cancellation", forced, {.saga_id = "own"}, false},
+      {"an earlier timer", usual, earlier_timer(WaitsFor::turn), true},
+      {"an earlier timer that waits for a call", usual, earlier_timer(WaitsFor::call), true},
+      {"an earlier timer that may wait for this one's call", calling, earlier_timer(WaitsFor::call), false},
+      {"an earlier timer that has failed", usual, earlier_timer(WaitsFor::retry), false},
+      {"an earlier timer that is cancelled", usual, earlier_timer(WaitsFor::removal), false},
+      {"an earlier timer of another saga", usual, earlier_timer(WaitsFor::turn, "other"), false},
+      {"an earlier timer before an operator's cancellation", forced, earlier_timer(WaitsFor::turn), false},
+      {"itself", usual, pending_timer(usual, PendingKind::timer, due), false},
       {"its notice", usual, {.kind = notice, .aggregate = "key"}, true},
       {"its late notice", usual, {.version = 3'600'000'001, .kind = notice, .aggregate = "key"}, false},
       {"another's notice", usual, {.kind = notice, .aggregate = "other"}, false},

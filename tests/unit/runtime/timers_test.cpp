@@ -1,5 +1,6 @@
+#include "core/trace_context.hpp"
+#include "runtime/control/acts.hpp"
 #include "runtime/service/store_clock.hpp"
-#include "runtime/timers/timer_rule.hpp"
 #include "unit/runtime/stepped_bench.hpp"
 
 namespace quadrille {
@@ -60,13 +61,32 @@ TEST_F(Timers, AStuckOneThatIsCancelledIsNoLongerStuckAndDoesNotRunAgain) {
   EXPECT_EQ(payment_.lapses, lapses);
 }
 
+TEST_F(Timers, AStuckOneOfAResolvedSagaIsNoLongerStuck) {
+  const auto timer = stuck_timer();
+  runtime::Acts(store_, clock_, {"payment", ""}, {"Ada", "done by hand"}).cancel_timer("saga-a", "Lapse");
+  EXPECT_TRUE(pending_timers().empty());
+  EXPECT_EQ(reports_of(timer), (Names{"quadrille.v1.StepStuck", "quadrille.v1.StepResumed"}));
+}
+
+TEST_F(Timers, AnOperatorsCancellationDoesNotWaitAlsoIfItsTimerIsPending) {
+  const auto now = clock_.now();
+  auto first = pending_timer({"first", "Remind", "a", "saga-a", "cause", 1, "", now - std::chrono::seconds(1)}, PendingKind::timer, now);
+  first.due_at = now + std::chrono::days(1);
+  const auto second = pending_timer({"second", "Lapse", "a", "saga-a", "cause", 1, next_traceparent(""), now}, PendingKind::timer, now);
+  write([&](Transaction& other) { other.pending().add_waiting(timer_queue, std::vector{first, second}); });
+  EXPECT_TRUE(runtime::Acts(store_, clock_, {"payment", ""}, {"Ada", "asked for"}).fire_timer("saga-a", "Lapse"));
+  start();
+  ASSERT_TRUE(reaches([&] { return payment_.lapses == 1; }));
+  EXPECT_LT(clock_.now(), first.due_at);
+}
+
 TEST_F(Timers, ThoseOfASagaRunInTheOrderOfTheirTimesButOneThatFailsHoldsUpNone) {
   const auto now = clock_.now();
   const Deadline first{"first", "Remind", "a", "saga-a", "cause", 1, "", now - std::chrono::seconds(1)};
   const Deadline second{"second", "Lapse", "a", "saga-a", "cause", 1, "", now};
-  auto held = runtime::due_timer(first, now);
+  auto held = pending_timer(first, PendingKind::timer, now);
   held.due_at = now + std::chrono::seconds(2);
-  write([&](Transaction& other) { other.pending().add_waiting(timer_queue, std::vector{held, runtime::due_timer(second, now)}); });
+  write([&](Transaction& other) { other.pending().add_waiting(timer_queue, std::vector{held, pending_timer(second, PendingKind::timer, now)}); });
   start();
   ASSERT_TRUE(reaches([&] { return payment_.lapses == 1; }));
   EXPECT_GE(clock_.now(), held.due_at);
