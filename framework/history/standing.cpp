@@ -207,6 +207,17 @@ class Judgement {
     return timer;
   }
 
+  /// Nothing if the timer has fired, and does not repeat.
+  [[nodiscard]] std::optional<TimePoint> next_firing(Graph::Node timer, const Happening& arming) const {
+    const auto timeout = graph_.step(timer).timeout.value_or(contract::Timeout{});
+    TimePoint due_at = arming.recorded_at + timeout.after;
+    if (!has_fired(timer, arming)) return due_at;
+    if (timeout.every.count() == 0) return std::nullopt;
+    for (const auto& one : instance_.happened)
+      if (one.step == timer) due_at = one.recorded_at + timeout.every;
+    return due_at;
+  }
+
   [[nodiscard]] std::vector<ArmedTimer> timers() const {
     std::vector<ArmedTimer> armed;
     if (auto timer = orchestrator_timer()) armed.push_back(std::move(*timer));
@@ -215,7 +226,9 @@ class Judgement {
       auto followers = graph_.next(happening.step);
       std::ranges::copy(graph_.next(happening.event), std::back_inserter(followers));
       for (const auto step : followers) {
-        if (!graph_.is_step(step) || !graph_.step(step).timeout || has_fired(step, happening)) continue;
+        if (!graph_.is_step(step) || !graph_.step(step).timeout) continue;
+        const auto due_at = next_firing(step, happening);
+        if (!due_at) continue;
         const bool replaced = contract::replaces_timer(graph_.model(), graph_.step(step), graph_.step(happening.step));
         const auto cancels = [&](const Happening& later) {
           if (replaced && later.step == happening.step && later.number > happening.number &&
@@ -228,7 +241,7 @@ class Judgement {
         if (contract::is_item_of(graph_.step(happening.step), graph_.event(happening.event).name) ||
             (!graph_.is_per_item(step) && std::ranges::any_of(instance_.happened, cancels)))
           continue;
-        armed.push_back({graph_.full_name(step), happening.recorded_at + graph_.step(step).timeout->after});
+        armed.push_back({graph_.full_name(step), *due_at});
       }
     }
     std::ranges::stable_sort(armed, {}, &ArmedTimer::due_at);

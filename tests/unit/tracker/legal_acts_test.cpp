@@ -64,6 +64,25 @@ TEST(LegalActsInALoop, EachRoundHasItsOwnTimer) {
   EXPECT_EQ(timers_after("dispatch", "Offered"), 1);
 }
 
+TEST(LegalActsWithAReminder, CancellingFiresTheExpiryAndTheReminderStaysArmed) {
+  const auto folder = root() / "tests/unit/short";
+  const Choreography leave(checker::Contracts({folder / "leave.proto"}, {folder}));
+  Trail trail("s");
+  for (const std::string type : {"Requested", "Reminded"}) {
+    const bool is_first = type == "Requested";
+    Event event{.id = type, .type = "leave." + type, .source = "approvals"};
+    event.causation_id = is_first ? "" : "Requested";
+    event.saga_id = "s";
+    event.recorded_at = TimePoint(std::chrono::days(is_first ? 0 : 1));
+    trail.add({event, 0});
+    const auto standing = judge(trail, &leave, event.recorded_at).front();
+    const auto acts = legal_acts(standing, &leave);
+    EXPECT_EQ(std::ranges::find(acts, "cancel", &LegalAct::act)->step, "Expire");
+    ASSERT_EQ(standing.timers.size(), 2U);
+    EXPECT_EQ(standing.timers.front().due_at, event.recorded_at + std::chrono::days(1));
+  }
+}
+
 TEST_F(LegalActs, WhatIsBeingUndoneOrOverIsNotCancelled) {
   const int placed = saga_.say("order", "OrderPlaced", -1);
   const int declined = saga_.say("payment", "PaymentDeclined", placed);

@@ -19,8 +19,11 @@ Graph::Node step_called(const Choreography& choreography, const checker::SagaVie
 bool asks_to_give_up(const Choreography& choreography, const checker::SagaView& saga, Graph::Node step) {
   const auto& graph = choreography.graph;
   const auto is_pivot = [&](Graph::Node node) { return graph.is_step(node) && graph.step(node).kind == v1::PIVOT; };
+  if (is_pivot(step)) return false;  // such as a timer that approves
   const auto gives_up = [&](Graph::Node node) {
     if (!graph.is_step(node)) return std::ranges::find(saga.undone, node) != saga.undone.end();
+    // A pivot also settles its reminders, which decide nothing.
+    if (graph.step(node).kind == v1::OBSERVER) return false;
     return std::ranges::any_of(saga.nodes, [&](Graph::Node other) {
       return is_pivot(other) && graph.step(node).is_rival_of(graph.step(other));
     });
