@@ -8,21 +8,27 @@ namespace {
 constexpr std::string_view request_prefix = "missed-";
 
 std::string name_of(const MissedEvents::Request& request) {
-  return request.stream + "-" + std::to_string(request.after);
+  return request.stream + "-" + std::to_string(request.after) + "-" + std::to_string(request.until);
 }
 
-std::string answer_prefix(const std::string& context, const MissedEvents::Request& request) {
-  return "resent-" + context + "-" + name_of(request) + "-";
+std::string answer_key(const std::string& context, const MissedEvents::Request& request) {
+  return "resent-" + context + "-" + name_of(request);
 }
 
-std::uint64_t last_number(const std::string& key) { return std::strtoull(&key[key.rfind('-') + 1], nullptr, 10); }
+/// Removes the last number of a key, with its dash.
+std::uint64_t take_number(std::string& key) {
+  const auto dash = key.rfind('-');
+  if (dash == std::string::npos) return 0;
+  const auto number = std::strtoull(&key[dash + 1], nullptr, 10);
+  key.erase(dash);
+  return number;
+}
 
-/// The sequence that the publisher of the context has answered with, or 0.
-std::uint64_t answer_in(const std::set<std::string>& keys, const std::string& context,
-                        const MissedEvents::Request& request) {
-  const auto prefix = answer_prefix(context, request);
-  const auto key = keys.lower_bound(prefix);
-  return key != keys.end() && key->starts_with(prefix) ? last_number(*key) : 0;
+MissedEvents::Request request_in(const std::string& key) {
+  MissedEvents::Request request{key.substr(request_prefix.size())};
+  request.until = take_number(request.stream);
+  request.after = take_number(request.stream);
+  return request;
 }
 
 }  // namespace
@@ -51,12 +57,11 @@ void MissedEvents::write(const std::string& key) const {
       return;
 }
 
-std::uint64_t MissedEvents::ask(const Request& request) const {
+bool MissedEvents::ask(const Request& request) const {
   const auto known = keys();
   if (const auto key = std::string(request_prefix) + name_of(request); !known.contains(key)) write(key);
-  auto until = UINT64_MAX;
-  for (const auto& context : consumed_) until = std::min(until, answer_in(known, context, request));
-  return std::max(until, request.after);
+  return std::ranges::all_of(consumed_,
+                             [&](const std::string& context) { return known.contains(answer_key(context, request)); });
 }
 
 void MissedEvents::serve(const Resend& resend) {
@@ -64,13 +69,13 @@ void MissedEvents::serve(const Resend& resend) {
   const auto now = std::chrono::steady_clock::now();
   for (const auto& key : known) {
     if (!key.starts_with(request_prefix) || published_.empty()) continue;
-    const Request request{key.substr(0, key.rfind('-')).substr(request_prefix.size()), last_number(key)};
-    const auto is_answered = [&](const std::string& context) { return answer_in(known, context, request) > 0; };
+    const auto request = request_in(key);
+    const auto is_answered = [&](const std::string& context) { return known.contains(answer_key(context, request)); };
     if (std::ranges::all_of(published_, is_answered) || now < next_tries_[request]) continue;
-    const auto until = resend(request);
+    const bool is_resent = resend(request);
     next_tries_[request] = std::chrono::steady_clock::now() + topology_.duplicate_window;
-    if (!until) continue;
-    for (const auto& context : published_) write(answer_prefix(context, request) + std::to_string(*until));
+    if (!is_resent) continue;
+    for (const auto& context : published_) write(answer_key(context, request));
   }
 }
 

@@ -15,25 +15,25 @@ namespace quadrille::recovery {
 /// for them in the contract registry, and each publisher publishes its own again and answers there. Both are keys
 /// without values, below the name of their participant:
 ///
-///     shipping.missed-EVT-120               has read EVT up to sequence 120
-///     payment.resent-payment-EVT-120-345    has published its context again from there to sequence 345
+///     shipping.missed-EVT-120-345           lacks the messages of EVT after sequence 120, up to 345
+///     payment.resent-payment-EVT-120-345    has published those of its context again
 class MissedEvents {
  public:
   struct Request {
     std::string stream;
     std::uint64_t after = 0;
+    std::uint64_t until = 0;
     auto operator<=>(const Request&) const = default;
   };
-  /// Publishes the events of a request again. Returns the last sequence that this covers, or nothing if it has to be
-  /// repeated after the stream's duplicate window.
-  using Resend = std::function<std::optional<std::uint64_t>(const Request&)>;
+  /// Publishes the events of a request again. False if that has to be repeated after the stream's duplicate window.
+  using Resend = std::function<bool(const Request&)>;
 
   /// `published` and `consumed` are the participant's contexts. The arguments outlive this object.
   MissedEvents(std::string participant, std::set<std::string> published, std::vector<std::string> consumed,
                const jetstream::StreamAdmin& admin, const Topology& topology);
 
-  /// Asks for the events. Returns the sequence up to which all publishers have answered, or else `request.after`.
-  [[nodiscard]] std::uint64_t ask(const Request& request) const;
+  /// Asks for the events. True once all publishers have answered.
+  [[nodiscard]] bool ask(const Request& request) const;
   /// Answers the requests of other participants.
   void serve(const Resend& resend);
 

@@ -53,31 +53,47 @@ void StreamRepair::run(const Observation& seen, const std::stop_token& stopping)
     audit_again_after_.reset();
   }
   auto next = checkpoint_of(seen, base);
-  if (has_missed) next.consumed = ask_for_missed(stream, base.consumed);
+  if (has_missed)
+    next.consumed = ask_for_missed(seen, base);
+  else
+    missed_.reset();
   if (saved.empty() || lost || next != saved.front())
     save_checkpoint(store, stream.name, context_.topology.layout, next);
   doubted_ = false;
   incarnation_ = stream.incarnation;
 }
 
-std::uint64_t StreamRepair::ask_for_missed(const jetstream::StreamState& stream, std::uint64_t consumed) const {
-  const auto cause = "stream " + stream.name + " was purged or has expired after sequence " + std::to_string(consumed) +
-                     ", and not all publishers have sent those events again";
+std::uint64_t StreamRepair::ask_for_missed(const Observation& seen, const Checkpoint& previous) {
+  const auto& name = seen.stream.name;
+  const auto cause = "stream " + name + " was purged or has expired after sequence " +
+                     std::to_string(previous.consumed) + ", and not all publishers have sent those events again";
   raise_alarm(cause);
-  const auto until = std::min(context_.missed.ask({stream.name, consumed}), stream.first - 1);
-  if (until == consumed) return consumed;
+  if (!missed_ || missed_->after() != previous.consumed) missed_.emplace(previous.consumed, seen.stream.first);
+  auto& missed = *missed_;
+  const auto current_stream = [&] {
+    auto stream = context_.admin.stream(context_.topology, name);
+    if (!stream) throw Error(Disposition::retry, "stream " + name + " is missing");
+    return std::move(*stream);
+  };
+  // As in a checkpoint, the consumers are trusted only up to the stream's end of the round before.
+  const auto known_end = missed.until();
+  missed.follow(std::min(previous.last_sequence, consumed_sequence(seen.stream, seen.consumers)),
+                current_stream().first);
+  if (missed.until() != known_end) return previous.consumed;  // each request makes the publishers send all of it
+  if (context_.missed.ask({name, missed.after(), missed.until()})) missed.note_copies(current_stream().last);
+  const auto until = missed.made_good();
+  if (!until) return previous.consumed;
   query(context_.store, "UPDATE quadrille.identity SET stream_alarm = '' WHERE starts_with(stream_alarm, $1)", {cause});
   retry_parked_gaps(context_.store, context_.participant);
-  context_.log.info("the publishers have sent the events up to sequence " + std::to_string(until) + " again");
-  return until;
+  context_.log.info("the publishers have sent the events up to sequence " + std::to_string(missed.until()) + " again");
+  return *until;
 }
 
-std::optional<std::uint64_t> StreamRepair::resend(const MissedEvents::Request& request,
-                                                  const std::stop_token& stopping) const {
+bool StreamRepair::resend(const MissedEvents::Request& request, const std::stop_token& stopping) const {
   constexpr std::chrono::minutes clock_skew{1};
   const auto& topology = context_.topology;
   const auto stream = context_.admin.stream(topology, request.stream);
-  if (!stream || stream->first <= request.after + 1) return std::nullopt;
+  if (!stream || stream->first <= request.until) return false;
   const auto position =
       query_number(context_.store,
                    "SELECT max(published) FROM quadrille.checkpoints WHERE stream = $1 AND last_sequence <= $2::bigint",
@@ -94,7 +110,7 @@ std::optional<std::uint64_t> StreamRepair::resend(const MissedEvents::Request& r
         std::ranges::any_of(events, [&](const Event& event) { return event.recorded_at > remembered_since; });
     republish(context_.broker, topology.layout, events);
   });
-  return may_be_dropped ? std::nullopt : std::optional(stream->first - 1);
+  return !may_be_dropped;
 }
 
 bool StreamRepair::confirm_loss(const Observation& seen, const Checkpoint& checkpoint) const {

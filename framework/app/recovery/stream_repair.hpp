@@ -2,6 +2,7 @@
 
 #include "app/recovery/checkpoints.hpp"
 #include "app/recovery/missed_events.hpp"
+#include "app/recovery/missed_range.hpp"
 #include "telemetry/log.hpp"
 
 #include <stop_token>
@@ -35,8 +36,7 @@ class StreamRepair {
   void run(const Observation& seen, const std::stop_token& stopping);
   [[nodiscard]] bool confirm_loss(const Observation& seen, const Checkpoint& checkpoint) const;
   /// See MissedEvents::Resend.
-  [[nodiscard]] std::optional<std::uint64_t> resend(const MissedEvents::Request& request,
-                                                    const std::stop_token& stopping) const;
+  [[nodiscard]] bool resend(const MissedEvents::Request& request, const std::stop_token& stopping) const;
   /// For a loss that this NATS user may not repair.
   void report_loss(const std::string& stream) const;
 
@@ -50,9 +50,9 @@ class StreamRepair {
   void republish_after(const jetstream::StreamState& stream, std::uint64_t position,
                        const std::set<std::string>& present, const std::stop_token& stopping) const;
   [[nodiscard]] Checkpoint checkpoint_of(const Observation& seen, const Checkpoint& previous) const;
-  /// Asks for the messages between `consumed` and the stream's first one. Returns the sequence up to which none is
+  /// Asks for the messages between the checkpoint and the stream's first one. Returns the sequence up to which none is
   /// missing any more.
-  [[nodiscard]] std::uint64_t ask_for_missed(const jetstream::StreamState& stream, std::uint64_t consumed) const;
+  [[nodiscard]] std::uint64_t ask_for_missed(const Observation& seen, const Checkpoint& previous);
   void raise_alarm(const std::string& cause) const;
 
   Context context_;
@@ -62,6 +62,7 @@ class StreamRepair {
   std::optional<std::uint64_t> audit_again_after_;
   std::chrono::steady_clock::time_point rewound_at_;
   int repeated_rewinds_ = 0;
+  std::optional<MissedRange> missed_;
 };
 
 }  // namespace quadrille::recovery

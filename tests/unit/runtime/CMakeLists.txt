@@ -14,6 +14,6 @@ quadrille_tests(transcript_tests IN runtime_test
   SOURCES stories_test.cpp ../../support/patterns/mix_store.cpp
   DEPS errand_contract licence_contract patterns_contract quadrille::orchestrator quadrille::runtime quadrille::testing spdlog::spdlog)
 quadrille_tests(text_tests IN runtime_test
-  SOURCES configuration_test.cpp rule_tables_test.cpp snapshot_test.cpp texts_test.cpp
+  SOURCES configuration_test.cpp missed_range_test.cpp rule_tables_test.cpp snapshot_test.cpp texts_test.cpp
   DEPS errand_contract licence_contract stall_contract quadrille::embedded quadrille::memory quadrille::runtime quadrille::shop_payment
        nlohmann_json::nlohmann_json)
