@@ -230,6 +230,7 @@ std::optional<std::vector<SqlRow>> ReadGuard::lock_rows(Transaction& transaction
   if (query.avoids_row_locks) return std::nullopt;
   auto rows = transaction.try_step_sql(with_row_locks(query.text, write.table), query.parameters);
   if (!rows) known_.unlockable.set(query.text, true);
+  has_other_locks_ |= rows && !rows->empty();
   return rows;
 }
 
@@ -248,7 +249,7 @@ void ReadGuard::take_turn(Transaction& transaction, const Statement& query, cons
     if (!terms_.is_narrow) has_wide_lock_ = true;  // a run that is narrow already could not do without it
     turns_.insert(table);
     // The holder of the turn may be waiting for one of this run's rows. The next run takes the turn before those.
-    const bool gives_way = holds_locks && !may_span_call;
+    const bool gives_way = (holds_locks || has_other_locks_) && !may_span_call;
     if (!gives_way)
       transaction.row_locks().take_turn(table);
     else if (!transaction.row_locks().try_turn(table))

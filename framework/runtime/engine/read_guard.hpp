@@ -104,6 +104,9 @@ class ReadGuard {
   [[nodiscard]] std::optional<std::vector<SqlRow>> run(Transaction& transaction, const Statement& statement,
                                                        std::span<const Check> checks, const Send& send);
 
+  /// The transaction has changed counted resources, whose rows it now holds.
+  void note_resources() { has_other_locks_ = true; }
+
   /// For another run of the job.
   [[nodiscard]] const EarlyLocks& needed() const { return needed_; }
   /// The tables whose turn it has asked for. After a wait in vain, the next run takes them before any other lock.
@@ -214,7 +217,8 @@ class ReadGuard {
   bool has_written_before_call_ = false;
   bool has_session_state_ = false;  ///< that settings_ does not reproduce, such as a temporary table
   bool has_savepoint_ = false;
-  bool has_own_locks_ = false;  ///< a query with a locking clause has returned rows
+  bool has_own_locks_ = false;    ///< a query with a locking clause has returned rows
+  bool has_other_locks_ = false;  ///< of resources, or of rows that the guard has locked
   bool has_turn_ = false;
   bool has_wide_lock_ = false;
 };

@@ -143,6 +143,7 @@ void StepSession::in_own_transaction(const char* reason, bool with_resources,
 void StepSession::use(const std::function<void(Transaction&)>& operation) {
   is_contained_ = false;
   in_own_transaction("direct", true, operation);
+  reads_.note_resources();
 }
 
 void StepSession::read(const std::function<void(Transaction&)>& operation) {
@@ -449,6 +450,7 @@ std::optional<Rerun> StepSession::repeat_deferred(Transaction& transaction, bool
         result_.deferred.changes.push_back(std::move(change));  // left to the commit, so a hot row is locked briefly
       else if (resource->apply_to(transaction.quantities()) != resource->result)
         return Rerun::wrong_prediction;
+      if (with_resources) reads_.note_resources();
     } else {  // an earlier step of the job has ended here
       transaction.end_step_sql();
     }

@@ -174,6 +174,23 @@ TEST_F(SharedRows, ATurnAndARowInEitherOrderDoNotDeadlock) {
   EXPECT_EQ(sql("kiosk", "SELECT deadlocks FROM pg_stat_database WHERE datname = current_database()"), 0);
 }
 
+TEST_F(SharedRows, ATurnAndARowThatTheGuardHasLockedDoNotDeadlock) {
+  create(wallet_schema);
+  sell([](Step& step, int sale) {
+    step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
+    const auto balance = [&] {
+      return std::get<0>(step.query<int>("SELECT cents FROM wallets WHERE account = 0").at(0));
+    };
+    auto cents = sale % 2 == 0 ? balance() : 0;
+    step.query("INSERT INTO numbers VALUES ($1)", std::get<0>(step.query<int>("SELECT count(*) FROM numbers").at(0)));
+    if (sale % 2 != 0) cents = balance();
+    step.query("UPDATE wallets SET cents = $1 WHERE account = 0", cents + 1);
+    return true;
+  });
+  EXPECT_EQ(sql("kiosk", "SELECT sum(cents) FROM wallets"), sales);
+  EXPECT_EQ(sql("kiosk", "SELECT deadlocks FROM pg_stat_database WHERE datname = current_database()"), 0);
+}
+
 TEST_F(SharedRows, RunThatHasWrittenLocksAMissingRowBeforeItsCall) {
   create(wallet_schema);
   sell([](Step& step, int sale) {
