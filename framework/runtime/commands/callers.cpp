@@ -32,8 +32,14 @@ void Callers::require_closed_routes(const Part& part) const {
     const bool starts_saga = std::ranges::any_of(part.step(route.step).declared->emits(), [&](const auto& event) {
       return part.event_type(event).has_role(v1::SagaRole::START);
     });
-    require(declared.fields.contains(&type) || (has_access && !starts_saga), route.path,
-            starts_saga ? field_line(type) : access_line);
+    // The caller's name in a cancellation does not show that the order is hers.
+    const auto& step = *part.step(route.step).declared;
+    const bool joins_saga = !step.continues.empty() || step.cancels;
+    const bool has_field = declared.fields.contains(&type);
+    if (starts_saga)
+      require(has_field, route.path, field_line(type));
+    else
+      require(has_access || (has_field && !joins_saga), route.path, access_line);
   }
   for (const auto& route : edge_.views()) require(has_access || route.needs_caller, route.path, access_line);
   for (const auto& route : edge_.lists()) {

@@ -175,6 +175,14 @@ TEST_F(LaterResults, ArrayRouteIgnoresTheOtherTypesAtItsAddress) {
   EXPECT_THAT(post("/bank", {{"type", "batch"}, {"data", object}}).body, HasSubstr("the member data is not an array"));
 }
 
+TEST_F(LaterResults, CancelRouteIsNotClosedByTheCallersNameAlone) {
+  settings_.http_caller = "X-User";
+  edge_.caller_field<BookCar>("account");
+  edge_.caller_field<CancelHire>("id");
+  EXPECT_THAT([&] { start(garage_); },
+              ::testing::ThrowsMessage<quadrille::Error>(HasSubstr(R"(edge.open_to_all("/cancel"))")));
+}
+
 TEST_F(LaterResults, CancelRouteTellsNothingAboutTheHireOfAnotherCaller) {
   settings_.http_caller = "X-User";
   edge_.caller_field<BookCar>("account");
