@@ -63,13 +63,19 @@ void DueTimers::hold_back(std::vector<WaitingMessage>& due) const try {
   auto work = work_before(timers, *transaction, context_.part.name(), abilities_);
   if (!engine_.settings().catches_up)
     std::erase_if(work.messages, [](const WaitingMessage& message) { return message.kind != PendingKind::timer; });
-  std::set<PendingName> held;
-  for (const auto& timer : timers)
-    if (what_holds(timer, work, futile_) != nullptr) held.emplace(timer_queue, timer.id);
-  if (held.empty()) return;
-  std::erase_if(due, [&](const WaitingMessage& message) { return held.contains({timer_queue, message.message_id}); });
+  std::set<std::string> held;
+  std::vector<PendingName> names;
+  for (const auto& timer : timers) {
+    const auto* earlier = what_holds(timer, work, futile_);
+    if (earlier == nullptr) continue;
+    held.insert(timer.id);
+    // Behind a timer of this poll, it stays due for the next poll.
+    if (std::ranges::count(timers, earlier->message_id, &Deadline::id) == 0) names.emplace_back(timer_queue, timer.id);
+  }
+  std::erase_if(due, [&](const WaitingMessage& message) { return held.contains(message.message_id); });
+  if (names.empty()) return;
 
-  const std::vector<PendingName> names(held.begin(), held.end());
+  std::ranges::sort(names);
   const auto now = context_.clock.now();
   transaction->limit_lock_waits(std::chrono::milliseconds(20));  // a batch cancels timers in another order
   std::vector<WaitingMessage> later;
