@@ -298,8 +298,9 @@ TEST_F(Interruption, CrashingTimerWaitsForAnOperator) {
   send("Open", "Expire:crash");
   fire_timers();
   EXPECT_EQ(supervise([&] { return count("events WHERE type LIKE '%StepStuck'") == 1; }), 2);
+  EXPECT_EQ(count("waiting WHERE kind = 'timer' AND state = 4"), 1);
   release();
-  fire_timers();
+  sql("UPDATE quadrille.waiting SET state = 1, attempts = 0, due_at = now()");
   EXPECT_TRUE(eventually([&] { return history("Expire:crash") == "Opened Expired"; }));
 }
 

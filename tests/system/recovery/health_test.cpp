@@ -51,13 +51,12 @@ TEST_F(Health, FailingStepsAreNamedAndTheRecommendedGrantRepairsThem) {
   const std::string grant = "GRANT SELECT, INSERT ON TABLE sales TO quadrille_service";
   ASSERT_NO_FATAL_FAILURE(expect_failing("retries", "step Charge keeps failing", 200));
   EXPECT_TRUE(reports("till", grant));
-  EXPECT_TRUE(reports("till", "timer step Expire keeps failing"));
+  EXPECT_TRUE(reports("till", "step Expire keeps failing (1 retrying): PostgreSQL"));
   const auto saga = sql("SELECT saga_id FROM quadrille.events", "desk");
   EXPECT_TRUE(in_time(
       [&] { return get("tracker", "/api/sagas/" + saga).body.find("quadrille where " + saga) != std::string::npos; }));
   sql(grant);
   sql("UPDATE quadrille.waiting SET due_at = now()");
-  fire_timers();
   expect_passing("retries");
   EXPECT_TRUE(charged(1));
 }
