@@ -117,8 +117,10 @@ bool Guard::is_unchanged() try {
   }
   const auto now = std::chrono::steady_clock::now();
   if (std::exchange(streams_, streams) != streams || faulty_rounds_ > 0) changed_at_ = now;
-  return store_.outlook().is_idle && now > changed_at_ + settling && now < checked_at_ + longest_pause &&
-         (now < next_claim_ || now > doubted_at_ + longest_pause);
+  const bool has_settled = now > changed_at_ + settling;
+  const bool check_is_due = now >= checked_at_ + longest_pause;
+  const bool claim_is_due = now >= next_claim_ && now <= doubted_at_ + longest_pause;
+  return store_.outlook().is_idle && has_settled && !check_is_due && !claim_is_due;
 } catch (const std::exception&) {
   return false;  // the round reports it
 }

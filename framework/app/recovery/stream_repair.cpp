@@ -36,7 +36,9 @@ void StreamRepair::run(const Observation& seen, const std::stop_token& stopping)
     context_.log.warn("stream " + stream.name + " was shortened or replaced; recovering from sequence " +
                       std::to_string(base.last_sequence + 1));
   }
-  const bool has_missed = !lost && !saved.empty() && !seen.consumers.empty() && stream.first > base.consumed + 1;
+  const bool has_read_before = !saved.empty() && !seen.consumers.empty();
+  const bool unread_have_expired = stream.first > base.consumed + 1;
+  const bool has_missed = !lost && has_read_before && unread_have_expired;
   if (lost && context_.topology.layout.streams > 1)
     raise_alarm("stream " + stream.name + " has lost messages, so its copy in EVT may skip events");
   if (lost || (doubted_ && !saved.empty())) {

@@ -55,7 +55,8 @@ void Callers::require_closed_routes(const Part& part) const {
 void Callers::check_declarations() const {
   const auto& [fields, allows, open_paths] = edge_.callers();
   const bool has_own_views = std::ranges::any_of(edge_.views(), &Edge::ViewRoute::needs_caller);
-  if (header_.empty() && (!fields.empty() || has_own_views || allows))
+  const bool uses_identity = !fields.empty() || has_own_views || allows;
+  if (uses_identity && header_.empty())
     throw Error(Disposition::stop,
                 "the routes use the caller's identity; set --http-caller to the header in which your proxy names it");
   for (const auto& entry : fields) {

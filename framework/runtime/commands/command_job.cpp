@@ -219,8 +219,8 @@ bool CommandJob::join_saga(JobRows& rows) {
   if (wait_.state == Wait::State::open || step_.declared->wait_is_inferred) return true;
   // A notice after the wait may repeat its result, or be a second payment. The sender of a plain command gets a
   // refusal.
-  if (about.is_notice && !wait_.may_still_open() && step_.declared->may_have_reader() &&
-      !context_.part.orchestrates()) {
+  const bool is_late_notice = about.is_notice && !wait_.may_still_open();
+  if (is_late_notice && step_.declared->may_have_reader() && !context_.part.orchestrates()) {
     cause_.ended_wait = wait_.has_succeeded ? history::WaitState::succeeded : history::WaitState::ended;
     return true;
   }
