@@ -279,8 +279,10 @@ void multiply(const Site& site, std::size_t sagas) {
       "AND NOT EXISTS (SELECT FROM tracker_1.waiting w WHERE w.saga_id = s.saga_id AND w.part = s.part)");
   // A tenth of the sagas have one account. The others share 1,000 accounts.
   site.sql(
-      "INSERT INTO tracker_1.field SELECT saga_id, 'customer_id', CASE WHEN n % 10 = 0 THEN 'large' ELSE 'c-' || n / 10 "
-      "% 1000 END FROM (SELECT saga_id, row_number() OVER () AS n FROM tracker_1.saga) AS s ON CONFLICT DO NOTHING");
+      "INSERT INTO tracker_1.field SELECT saga_id, 'customer_id', CASE WHEN n % 10 = 0 THEN 'large' ELSE 'c-' || n / "
+      "10 "
+      "% 1000 END, started FROM (SELECT saga_id, started, row_number() OVER () AS n FROM tracker_1.saga) AS s ON "
+      "CONFLICT DO NOTHING");
   // PostgreSQL does this by itself soon after so many rows.
   site.sql("VACUUM ANALYZE tracker_1.saga, tracker_1.waiting, tracker_1.field");
 }
@@ -333,6 +335,10 @@ Json measure_list(const Site& site) {
   list("field, 0.1 % match", {{"field", "customer_id=c-77"}});
   list("field, 10 % match", {{"field", "customer_id=large"}});
   list("field without matches", {{"field", "customer_id=volcano"}});
+  list("field, 10 % match, newest first", {{"field", "customer_id=large"}, {"newest", "1"}});
+  list("field, 10 % match, STUCK", {{"field", "customer_id=large"}, {"state", "STUCK"}});
+  list("field, two values", {{"field", "customer_id=large"}, {"field", "customer_id=c-77"}});
+  list("console search, 10 % match", {{"search", "large"}, {"newest", "1"}});
   list("console search, 0.1 % match", {{"search", "c-77"}, {"newest", "1"}});
   list("RUNNING, older than 1 h", {{"state", "RUNNING"}, {"older_than", "1h"}});
   list("saga type, COMPLETED", {{"saga", "checkout"}, {"state", "COMPLETED"}});

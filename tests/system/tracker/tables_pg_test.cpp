@@ -201,6 +201,35 @@ TEST_F(TrackerTables, SeveralValuesOfAFilterMeanAnyOfThem) {
               ElementsAre("b-1", "b-10"));
 }
 
+TEST_F(TrackerTables, ASearchListsEachSagaOnceInTheOrderOfItsStart) {
+  Projection projection(*tables_, choreographies_, nullptr);
+  const auto place = [&](const std::string& id, std::vector<FieldValue> values) {
+    traffic_.say("order", "OrderPlaced", -1, id);
+    const Recorded placed{traffic_.events.back(), ++told_, std::move(values)};
+    EXPECT_TRUE(projection.take({&placed, 1}, {told_, "now"}, now()));
+  };
+  place("z", {{"account", "ada"}, {"account", "bob"}, {"payee", "ada"}});
+  place("adam", {});
+  place("y", {{"account", "bob"}, {"payee", "eve"}});
+  place("ada", {{"account", "ada"}});
+  place("x", {{"payee", "ada"}});
+  const auto one_by_one = [&](Filter filter) {
+    filter.limit = 1;
+    std::string found;
+    for (bool has_more = true; has_more; has_more = !filter.after.empty()) {
+      for (const auto& id : ids(filter)) found += id + " ";
+      filter.after = list(tables_->pool(), filter).next;
+    }
+    return found + std::to_string(count(tables_->pool(), filter, 100));
+  };
+  EXPECT_EQ(one_by_one({.fields = {{"account", {"bob", "ada", "bob"}}}}), "z y ada 3");
+  EXPECT_EQ(one_by_one({.fields = {{"account", {"bob"}}}, .newest_first = true}), "y z 2");
+  EXPECT_EQ(one_by_one({.fields = {{"account", {"bob"}}, {"payee", {"eve"}}}}), "y 1");
+  EXPECT_EQ(one_by_one({.states = {State::completed}, .fields = {{"account", {"bob"}}}}), "0");
+  EXPECT_EQ(one_by_one({.searches = {"ada"}, .searched_fields = {"account", "payee"}}), "z adam ada x 4");
+  EXPECT_EQ(one_by_one({.searches = {"ada"}, .searched_fields = {"account"}, .fields = {{"payee", {"ada"}}}}), "z 1");
+}
+
 TEST_F(TrackerTables, AnErasureRemovesSearchableValuesAndTheReasonsOfActions) {
   Projection projection(*tables_, choreographies_, nullptr);
   traffic_.checkout("hers");

@@ -95,7 +95,7 @@ bool Projection::apply(const Events& by_saga, Change change, TimePoint now) {
   for (const auto& [id, events] : by_saga) {
     auto& entry = known_.at(id);
     bool grown = false;
-    const bool was_new = entry.known.trail.events().empty();
+    const auto start_before = entry.known.trail.started_at();
     const auto searchable_before = entry.known.trail.searchable();
     for (const auto* recorded : events) {
       const auto added = entry.known.trail.add(*recorded);
@@ -106,7 +106,8 @@ bool Projection::apply(const Events& by_saga, Change change, TimePoint now) {
     if (grown) change.trails.push_back(&entry.known.trail);
     if (!grown && !events.empty() && !whatever_comes_) continue;  // nothing new
     if (entry.known.trail.events().empty()) continue;
-    if (was_new || whatever_comes_ || entry.known.trail.searchable() != searchable_before)
+    if (whatever_comes_ || entry.known.trail.started_at() != start_before ||
+        entry.known.trail.searchable() != searchable_before)
       change.to_index.push_back(&entry.known.trail);
     if (std::ranges::any_of(events, [](const Recorded* one) { return is_action(one->event); }))
       change.with_actions.push_back(&entry.known.trail);

@@ -4,7 +4,10 @@
 #include "tracker/store/query.hpp"
 
 #include <algorithm>
+#include <format>
+#include <set>
 #include <tuple>
+#include <utility>
 
 namespace quadrille::tracker {
 namespace {
@@ -29,20 +32,33 @@ bool asks_for_errors(const Filter& filter) {
   return !filter.reason_classes.empty() || !filter.errors.empty() || !filter.causes.empty();
 }
 
-std::string is_found_by(Query& query, const std::string& text, std::vector<std::string> fields) {
-  fields.emplace_back(trace_field);
-  const auto has_name = "name" + query.is_any_of(fields);
-  const auto prefix = query.prefix(text);
-  return "s.saga_id IN (SELECT saga_id FROM field WHERE " + has_name + " AND value = " + query.text(text) +
-         " UNION ALL SELECT saga_id FROM saga WHERE key LIKE " + prefix +
-         " UNION ALL SELECT saga_id FROM saga WHERE saga_id LIKE " + prefix + ")";
+std::vector<std::string> searched_names(const Filter& filter) {
+  auto names = filter.searched_fields;
+  names.emplace_back(trace_field);
+  return names;
+}
+
+/// The ids of the sagas that have one of these values in one of these fields.
+std::string with_value(Query& query, const std::vector<std::string>& names, const std::vector<std::string>& values) {
+  const auto has_name = "name" + query.is_any_of(names);
+  return "SELECT saga_id FROM field WHERE " + has_name + " AND value" + query.is_any_of(values);
+}
+
+/// The ids of the sagas whose key or id begins with one of these texts.
+std::string with_prefix(Query& query, const std::vector<std::string>& texts) {
+  std::string ids;
+  for (const auto& text : texts) {
+    const auto prefix = query.prefix(text);
+    for (const auto* column : {"key", "saga_id"})
+      ids +=
+          std::format("{}SELECT saga_id FROM saga WHERE {} LIKE {}", ids.empty() ? "" : " UNION ALL ", column, prefix);
+  }
+  return ids;
 }
 
 Query query_of(const Filter& filter, const std::vector<State>& states) {
   Query query;
   if (states.size() < std::size(every_state)) query.where_any("s.state", as_numbers(states));
-  // A finished command outside of all sagas is found only by what names it.
-  if (filter.sagas.empty() && !names_its_sagas(filter)) query.where("(s.state <> 3 OR s.saga <> '')");
   query.where_any("s.saga", filter.sagas);
   query.where_either(filter.keys, [&](const auto& key) { return "s.key LIKE " + query.prefix(key); });
   query.where_either(filter.ids, [&](const auto& id) { return "s.saga_id LIKE " + query.prefix(id); });
@@ -50,11 +66,12 @@ Query query_of(const Filter& filter, const std::vector<State>& states) {
     const auto is_named = query.is_any_of(filter.exact);
     query.where("(s.key" + is_named + " OR s.saga_id" + is_named + ")");
   }
-  query.where_either(filter.searches, [&](const auto& text) { return is_found_by(query, text, filter.searched_fields); });
-  for (const auto& [name, values] : filter.fields) {
-    const auto has_name = "name = " + query.text(name);
-    query.where("s.saga_id IN (SELECT saga_id FROM field WHERE " + has_name + " AND value" + query.is_any_of(values) + ")");
+  if (!filter.searches.empty()) {
+    const auto by_value = with_value(query, searched_names(filter), filter.searches);
+    query.where("s.saga_id IN (" + by_value + " UNION ALL " + with_prefix(query, filter.searches) + ")");
   }
+  for (const auto& [name, values] : filter.fields)
+    query.where("s.saga_id IN (" + with_value(query, {name}, values) + ")");
   query.where_any("s.stuck_class", as_numbers(filter.reason_classes));
   query.where_either(filter.errors,
                      [&](const auto& text) { return "position(" + query.text(text) + "::text in s.error) > 0"; });
@@ -101,15 +118,62 @@ Source only_stuck_at_steps(const Filter& filter) {
   return source;
 }
 
-std::vector<Source> sources_of(const Filter& filter) {
-  const auto states = states_to_look_at(filter);
+/// A source for each value, because the index of values has the sagas of one value in the order of their start.
+std::vector<Source> having_values(const Filter& rest, const std::vector<std::string>& names,
+                                  const std::vector<std::string>& values) {
   std::vector<Source> sources;
-  if (filter.steps.empty()) {
-    for (const auto state : states) sources.push_back({query_of(filter, {state})});
-  } else if (!states.empty()) {
-    sources.push_back(waiting_for_steps(filter, states));
-    if (std::ranges::count(states, State::stuck) > 0) sources.push_back(only_stuck_at_steps(filter));
+  for (const auto& value : std::set(values.begin(), values.end())) {
+    auto& query = sources
+                      .emplace_back(query_of(rest, states_to_look_at(rest)),
+                                    " FROM field f JOIN saga s USING (saga_id)", "f.started")
+                      .query;
+    const auto has_name = query.is_any_of(names);
+    query.where("f.name" + has_name + " AND f.value = " + query.text(value));
+    if (names.size() > 1 || values.size() > 1)
+      query.where("NOT EXISTS (SELECT FROM field o WHERE o.saga_id = f.saga_id AND o.name" + has_name + " AND o.value" +
+                  query.is_any_of(values) + " AND (o.value, o.name) < (f.value, f.name) OFFSET 0)");
   }
+  return sources;
+}
+
+std::vector<Source> by_first_field(Filter filter) {
+  const auto field = filter.fields.extract(filter.fields.begin());
+  return having_values(filter, {field.key()}, field.mapped());
+}
+
+std::vector<Source> by_search(Filter filter) {
+  const auto texts = std::exchange(filter.searches, {});
+  const auto names = searched_names(filter);
+  auto sources = having_values(filter, names, texts);
+  for (const auto state : states_to_look_at(filter)) {
+    auto& query = sources.emplace_back(query_of(filter, {state})).query;
+    query.where("s.saga_id IN (" + with_prefix(query, texts) + ")");
+    query.where("NOT EXISTS (" + with_value(query, names, texts) + " AND saga_id = s.saga_id OFFSET 0)");
+  }
+  return sources;
+}
+
+std::vector<Source> by_step(const Filter& filter) {
+  const auto states = states_to_look_at(filter);
+  std::vector sources{waiting_for_steps(filter, states)};
+  if (std::ranges::contains(states, State::stuck)) sources.push_back(only_stuck_at_steps(filter));
+  return sources;
+}
+
+std::vector<Source> by_state(const Filter& filter) {
+  std::vector<Source> sources;
+  for (const auto state : states_to_look_at(filter)) sources.push_back({query_of(filter, {state})});
+  return sources;
+}
+
+std::vector<Source> sources_of(const Filter& filter) {
+  if (states_to_look_at(filter).empty()) return {};
+  if (filter.steps.empty() && !filter.fields.empty()) return by_first_field(filter);
+  if (filter.steps.empty() && !filter.searches.empty()) return by_search(filter);
+  auto sources = filter.steps.empty() ? by_state(filter) : by_step(filter);
+  // A finished command outside of all sagas is found only by what names it.
+  if (filter.sagas.empty() && !names_its_sagas(filter))
+    for (auto& source : sources) source.query.where("(s.state <> 3 OR s.saga <> '')");
   return sources;
 }
 

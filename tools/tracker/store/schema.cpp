@@ -68,8 +68,8 @@ constexpr const char* tables[] = {
 constexpr const char* later_tables[] = {
     "ALTER TABLE %.saga ADD COLUMN stuck_step text NOT NULL DEFAULT '', ADD COLUMN cause text NOT NULL DEFAULT ''",
     "CREATE TABLE %.field (saga_id text COLLATE \"C\" NOT NULL, name text COLLATE \"C\" NOT NULL, value text COLLATE "
-    "\"C\" NOT NULL, PRIMARY KEY (saga_id, name, value))",
-    "CREATE INDEX ON %.field (value, name) INCLUDE (saga_id)",
+    "\"C\" NOT NULL, started bigint NOT NULL, PRIMARY KEY (saga_id, name, value))",
+    "CREATE INDEX ON %.field (value, started, saga_id) INCLUDE (name)",
     "CREATE TABLE %.action (event_id text COLLATE \"C\" PRIMARY KEY, saga_id text COLLATE \"C\" NOT NULL, at bigint "
     "NOT NULL, who text NOT NULL, summary text NOT NULL)",
     "CREATE INDEX ON %.action (at, event_id)",

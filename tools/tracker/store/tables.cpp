@@ -57,8 +57,9 @@ constexpr Statement put_waiting{"store pending steps",
                                 "INSERT INTO waiting (saga_id, part, step, since) SELECT * FROM unnest($1::text[], "
                                 "$2::integer[], $3::text[], $4::bigint[])"};
 constexpr Statement remove_fields{"remove searchable values", "DELETE FROM field WHERE saga_id = ANY ($1::text[])"};
-constexpr Statement put_fields{"store searchable values",
-                               "INSERT INTO field SELECT * FROM unnest($1::text[], $2::text[], $3::text[])"};
+constexpr Statement put_fields{
+    "store searchable values",
+    "INSERT INTO field SELECT * FROM unnest($1::text[], $2::text[], $3::text[], $4::bigint[])"};
 constexpr Statement count_passed{"count passed",
                                  "INSERT INTO passed AS p (participant, event, count, latest) SELECT * FROM "
                                  "unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[]) ON CONFLICT (participant, "
@@ -165,8 +166,9 @@ void write_trails(Session& session, const Change& change) {
 
 void write_fields(Session& session, const Change& change) {
   std::vector<std::string> ids;
-  std::array<ArrayText, 3> columns;
+  std::array<ArrayText, 4> columns;
   for (const auto* trail : change.to_index) {
+    const auto started = trail->started_at().time_since_epoch().count();
     ids.push_back(trail->saga_id());
     auto values = trail->searchable();
     if (auto trace = trail->trace_id(); !trace.empty()) values.push_back({trace_field, std::move(trace)});
@@ -174,6 +176,7 @@ void write_fields(Session& session, const Change& change) {
       columns[0].add(trail->saga_id());
       columns[1].add(name);
       columns[2].add(value);
+      columns[3].add(started);
     }
   }
   session.run(remove_fields, {postgres::array_of(ids)});

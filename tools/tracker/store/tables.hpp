@@ -60,7 +60,7 @@ struct Change {
   std::vector<Standing> standings;   ///< of all parts of the sagas in `sagas`
   std::vector<std::string> sagas;    ///< ids; their parts are written anew
   std::map<std::string, std::vector<FieldValue>> fields;  ///< the searchable values of those sagas, by id
-  std::vector<const Trail*> to_index;      ///< that are new, or whose searchable values have changed
+  std::vector<const Trail*> to_index;      ///< that are new, or whose searchable values or start have changed
   std::vector<const Trail*> with_actions;  ///< that have a new operator action
   PassedByKind passed;
   Position from;

@@ -40,6 +40,12 @@ std::vector<FieldValue> Trail::searchable() const {
   return values;
 }
 
+TimePoint Trail::started_at() const {
+  auto start = TimePoint::max();
+  for (const auto& recorded : events_) start = std::min(start, recorded.event.recorded_at);
+  return start;
+}
+
 std::string Trail::trace_id() const {
   return events_.empty() ? "" : quadrille::trace_id(events_.front().event.traceparent);
 }

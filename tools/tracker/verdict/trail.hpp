@@ -39,6 +39,8 @@ class Trail {
   [[nodiscard]] std::vector<Event> plain() const;
   /// The searchable values of its events, each once, in the order of their arrival. None after an erasure.
   [[nodiscard]] std::vector<FieldValue> searchable() const;
+  /// When its oldest event was recorded. TimePoint::max() if it has none.
+  [[nodiscard]] TimePoint started_at() const;
   /// Empty if it has no event, or that has no trace.
   [[nodiscard]] std::string trace_id() const;
 
