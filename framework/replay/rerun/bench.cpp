@@ -83,6 +83,9 @@ void describe_effects(const Watch& watch, casefile::v1::Run& line) {
   line.mutable_effect()->Assign(watch.performed.begin(), watch.performed.end());
   if (watch.compares_effects)
     for (auto& text : watch.effects.differences(!watch.unanswerable)) line.add_difference(std::move(text));
+  // Another result or other effects already explain why a take is undone or stays.
+  if (line.difference().empty() && line.error().empty() && !watch.unanswerable)
+    for (auto& text : watch.effects.differences_in_undoing()) line.add_difference(std::move(text));
   line.set_only_judged_differently(line.difference().empty() && !watch.judged_differently.empty());
   for (const auto& text : watch.judged_differently) line.add_difference(text);
   // Only a note, because the case files of earlier releases must still pass --strict.

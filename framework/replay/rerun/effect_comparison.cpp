@@ -83,6 +83,14 @@ bool EffectComparison::ended_step(const Effect& recorded) const {
   return !record_->error().empty() && &recorded == &*record_->effect().rbegin();
 }
 
+std::vector<std::string> EffectComparison::differences_in_undoing() const {
+  std::vector<std::string> lines;
+  for (const auto& recorded : record_->effect())
+    if (recorded.has_is_undone() && recorded.is_undone() != undone_.contains(&recorded))
+      lines.push_back("~ " + casefile::call_text(recorded) + (recorded.is_undone() ? " now stays" : " is now undone"));
+  return lines;
+}
+
 std::vector<std::string> EffectComparison::differences(bool ran_to_end) const {
   std::vector<std::string> lines;
   for (const auto* effect : unused_)

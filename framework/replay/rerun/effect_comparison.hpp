@@ -24,6 +24,11 @@ class EffectComparison {
   [[nodiscard]] const std::vector<const Effect*>& unused() const { return unused_; }
   void note_unchecked(std::string what) { unchecked_.insert(std::move(what)); }
 
+  /// The step has taken back its repetition of this recorded change of a resource.
+  void note_undone(const Effect& recorded) { undone_.insert(&recorded); }
+  /// A line for each repeated change of a resource that only one of the two runs has taken back.
+  [[nodiscard]] std::vector<std::string> differences_in_undoing() const;
+
   /// The answer to a hold or take that the record lacks: it is refused only if the original step met a refusal.
   [[nodiscard]] bool assume_refusal(const Effect& call, bool has_failed);
 
@@ -48,6 +53,7 @@ class EffectComparison {
   const control::v1::StepRecord* record_;
   std::vector<const Effect*> unused_;
   std::set<const Effect*> replaced_;
+  std::set<const Effect*> undone_;
   std::vector<Effect> added_;
   std::string reordered_;
   std::string guessed_resource_;

@@ -5,6 +5,7 @@
 #include "core/with_text.hpp"
 #include "quadrille/error.hpp"
 #include "replay/casefile/effect_text.hpp"
+#include "runtime/records/resource_effects.hpp"
 #include "runtime/records/step_recorder.hpp"
 
 namespace quadrille::rerun {
@@ -175,6 +176,13 @@ const ReplayedStep::Effect* ReplayedStep::answer_resource(const Effect& use, con
   return watch_.has_diverged ? nullptr : recorded;
 }
 
+void ReplayedStep::watch_undoing(const Effect* recorded) const {
+  runtime_of(inner()).on_undo([&watch = watch_, index = watch_.performed.size() - 1, recorded] {
+    watch.performed.at(index).set_is_undone(true);
+    if (recorded != nullptr) watch.effects.note_undone(*recorded);
+  });
+}
+
 void ReplayedStep::perform(Effect& effect, const Execute& execute) const {
   watch_.throw_if_stopped();
   const auto& function = effect.function();
@@ -190,7 +198,9 @@ void ReplayedStep::perform(Effect& effect, const Execute& execute) const {
     effect.clear_redacted_argument();
     if (is_call && call_->interpret) judge_again(effect);
   }
+  effect.clear_is_undone();
   performed = effect;
+  if (runtime::balance_change(effect) != 0) watch_undoing(recorded);
   runner().note_effect(effect);
   if (effect.exception() != Effect::NONE) throw_recorded(effect);
 }

@@ -30,6 +30,8 @@ class ReplayedStep final : public runtime::EffectStep {
   const Effect* answer_resource(const Effect& use, const Effect* recorded, const Execute& execute) const;
   void use_supplied_answer(const std::string& answer, Effect& call) const;
   void run_changed_query(const Effect& query, const Effect* recorded, const Execute& execute) const;
+  /// Notes it if the run takes back the change of a resource that it has just performed. `recorded` may be null.
+  void watch_undoing(const Effect* recorded) const;
   /// Replaces the recorded result if the program's judge or options now give its response another meaning.
   void judge_again(Effect& effect) const;
   [[nodiscard]] runtime::StepRunner& runner() const { return static_cast<runtime::StepRunner&>(step_runner()); }

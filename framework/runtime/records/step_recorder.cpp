@@ -129,7 +129,9 @@ void StepRecorder::append(const Effect& effect) const {
   bytes_ += effect.ByteSizeLong() + framing;
   if (bytes_ > max_bytes) return run_.record.set_truncated(true);
   auto& stored = *run_.record.add_effect() = effect;
-  if (balance_change(effect) != 0) runtime_of(inner()).on_undo([&stored] { stored.set_is_undone(true); });
+  if (balance_change(effect) == 0) return;
+  stored.set_is_undone(false);
+  runtime_of(inner()).on_undo([&stored] { stored.set_is_undone(true); });
 }
 
 void StepRecorder::finish(const StepResult& result, const std::map<std::string, std::vector<Event>>& events,

@@ -98,7 +98,7 @@ void StepContext::note_exchange() {
 }
 
 void StepContext::on_undo(std::function<void()> undone) {
-  if (!runner_.is_withdrawing() && !changes_.empty()) changes_.back().undone = std::move(undone);
+  if (!runner_.is_withdrawing() && !changes_.empty()) changes_.back().on_undo.push_back(std::move(undone));
 }
 
 void StepContext::undo(const Change& change) {
@@ -117,7 +117,7 @@ void StepContext::undo(const Change& change) {
                 "step " + name + " refuses, but has used up what it gave to " + change.resource +
                     "; use take() instead of add()",
                 ReasonClass::technical);
-  if (change.undone) change.undone();
+  for (const auto& undone : change.on_undo) undone();
 }
 
 void StepContext::undo_resources() {

@@ -56,7 +56,7 @@ class StepContext final : public Step {
     std::int64_t amount = 0;  ///< the delta of an add, and otherwise what the saga held before
     bool done = false;
     bool is_exchange = false;  ///< by take() or give()
-    std::function<void()> undone{};
+    std::vector<std::function<void()>> on_undo{};
     bool may_be_rolled_back = false;
   };
   void note(Change change);

@@ -30,6 +30,19 @@ TEST_F(RerunEffects, AreDifferentIfOneIsOmittedAddedOrMoved) {
             different + "~ add(stock, 2) now precedes call(rate)");
 }
 
+TEST_F(RerunEffects, AreDifferentIfOnlyOneRunUndoesThem) {
+  const Action keep = [](Step& step) { return step.keep_changes(), false; };
+  const Action undo = [](Step& step) { return step.undo_changes(), false; };
+  const std::string different = "Ship different: Refused -> Refused | ~ add(stock, 1) ";
+  EXPECT_EQ(changed({give(1), keep}, {give(1), undo}), different + "is now undone");
+  EXPECT_EQ(changed({give(1), undo}, {give(1), keep}), different + "now stays");
+  EXPECT_EQ(changed({give(1), undo}, {give(1), undo}), "Ship same: Refused -> Refused");
+
+  auto older = record_ship({take(1), refusal}, {take(1), refusal});
+  record_of(older, "Ship").mutable_effect(0)->clear_is_undone();
+  EXPECT_EQ(outline(ship_.run(older)), "Ship same: Refused -> Refused");
+}
+
 TEST_F(RerunEffects, AChangedTakeIsGrantedUnlessTheRecordHasARefusedOne) {
   const std::string open =
       " | unchecked whether a new or changed add finds enough of its resource available; assumed: ";
