@@ -1,5 +1,6 @@
 #include "replay/rerun/play_doubts.hpp"
 
+#include "contract/participant_traits.hpp"
 #include "core/short_name.hpp"
 #include "core/time_text.hpp"
 #include "runtime/waits/waits.hpp"
@@ -30,13 +31,6 @@ bool has_contracts_delay(const runtime::Part& part, const Plan& plan, const cont
     for (const auto& planned : part.step(step.name).timers)
       if (planned.step == timer.name && planned.after != timer.timeout->after) return false;
   return recorded_delays(plan, timer.name) == std::set{"timer " + std::to_string(timer.timeout->after.count()) + " ms"};
-}
-
-bool has_shared_aggregate(const runtime::Part& part) {
-  return std::ranges::any_of(part.model().events, [&](const auto& entry) {
-    const contract::EventType& type = entry.second;
-    return type.shared && type.context == part.name();
-  });
 }
 
 }  // namespace
@@ -79,7 +73,7 @@ std::string unknown_command(const runtime::Part& part, const Plan& plan, const U
 }
 
 std::string unknown_shared_state(const runtime::Part& part, const Plan& plan, const PlannedRun& run, TimePoint now) {
-  if (!has_shared_aggregate(part)) return {};
+  if (!contract::has_shared_aggregate(part.model(), part.name())) return {};
   const bool is_known = std::ranges::any_of(plan.items, [&](const Item& item) {
     if (!item.run || item.run->cause.key != run.cause.key) return false;
     if (item.run->record == nullptr) return !item.recorded.empty() && now <= item.at + same_moment;

@@ -52,7 +52,8 @@ Input input(std::chrono::seconds at, const std::string& text) {
   return {at, std::make_shared<Command>(parsed<Command>(text))};
 }
 
-/// Waits for a webhook, times out, is cancelled by its customer, and takes from a stock.
+/// Waits for a webhook, times out, is cancelled by its customer, and takes from a stock. A refund leaves a voucher
+/// that pays for a later order.
 namespace sale {
 using namespace bazaar;
 
@@ -62,6 +63,7 @@ struct Payment : steps::Payment {
   explicit Payment(Surroundings& its) : all(its) {}
 
   ChargeResult charge(const Placed& order, Step& step) override {
+    if (order.card() == 2 && order.item() == 2 && step.take("vouchers", 1)) return quadrille::from<Charged>(order);
     const auto version = all.code.at(Code::fourth, 0) == 2 ? "v2 " : "v1 ";
     const auto status = all.ask(step, order.id(), "charge " + (version + std::to_string(order.card())));
     if (all.code.at(Code::fourth, 1) == 2 && all.ask(step, order.id(), "risk " + std::to_string(order.item())) == 0)
@@ -82,6 +84,7 @@ struct Payment : steps::Payment {
   }
   Refunded refund(const Charged&, Step& step, const Refused& refused) override {
     all.ask(step, refused.id(), "refund " + refused.id());
+    step.give("vouchers", 1);
     return quadrille::from<Refunded>(refused);
   }
 
@@ -94,7 +97,11 @@ struct Shipping : steps::Shipping {
   ShipResult ship(const Charged& order, Step& step) override {
     const auto decision = all.code.at(Code::third, order.item());
     if (decision == 2 && order.item() == 0) throw quadrille::Error(quadrille::Disposition::park, "unknown item");
-    if (decision == 2) return step.refuse<Refused>("not sold");
+    if (decision == 2) {
+      step.give("stock", 2);
+      all.code.at(Code::fourth, 2) == 0 ? step.keep_changes() : step.undo_changes();
+      return step.refuse<Refused>("not sold");
+    }
     if (order.item() == 1 && !step.take("stock", 3 - decision)) return step.refuse<Refused>("out of stock");
     return Shipped{};
   }
@@ -112,7 +119,7 @@ inline Shop shop(Surroundings& all) {
     return inputs;
   };
   return {
-      {std::make_shared<Order>(), std::make_shared<Payment>(all), std::make_shared<Shipping>(all)}, draw_inputs, 11};
+      {std::make_shared<Order>(), std::make_shared<Payment>(all), std::make_shared<Shipping>(all)}, draw_inputs, 12};
 }
 }  // namespace sale
 

@@ -152,7 +152,8 @@ class WhatIfRun {
     const auto second = [](TimePoint time) { return to_rfc3339(time).substr(0, 19) + "Z"; };
     std::string text;
     if (first_start_ <= last_start_)
-      text += "Covered: sagas that started from " + second(first_start_) + " to " + second(last_start_) + ".\n";
+      text += "Covered: sagas that started from " + second(first_start_) + " to " + second(last_start_) +
+              ". Requests that were refused without starting a saga are not.\n";
     if (omits_older_sagas_) text += older_sagas_hint;
     if (without_records_ > 0)
       text += "Step records are missing in " + cases::sagas_text(without_records_) +

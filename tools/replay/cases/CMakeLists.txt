@@ -10,7 +10,7 @@ quadrille_library(lookup
 
 quadrille_library(cases
   SOURCES course_text.cpp debugger.cpp ending_tally.cpp footprint.cpp forecast.cpp prediction.cpp redact.cpp
-          shared_streams.cpp show.cpp tally.cpp test_answers.cpp test_text.cpp
+          shared_streams.cpp sharing.cpp show.cpp tally.cpp test_answers.cpp test_text.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::embedded quadrille::lookup
   PRIVATE quadrille::asking quadrille::postgres quadrille::runtime quadrille::migrate quadrille::replay

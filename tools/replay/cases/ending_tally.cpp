@@ -33,14 +33,15 @@ void EndingTally::add(const Forecast& forecast) {
     return;
   }
   const auto& prediction = forecast.prediction;
-  auto& group = groups_[{prediction.kind, ending_change_text(prediction), forecast.first_difference}];
+  const auto alone = forecast.alone ? ending_change_text(*forecast.alone) : "";
+  auto& group = groups_[{prediction.kind, ending_change_text(prediction), alone, forecast.first_difference}];
   if (group.sagas == 0 && prediction.kind == Prediction::Kind::cannot_tell) group.doubt = prediction.reason;
   ++group.sagas;
   if (group.keys.size() < keys_per_group_) group.keys.push_back(forecast.key);
 }
 
 std::string EndingTally::group_text(const Heading& heading, const Group& group) const {
-  const auto& [kind, ending, difference] = heading;
+  const auto& [kind, ending, alone, difference] = heading;
   auto text = std::to_string(group.sagas) + " of " + sagas_text(sagas_) + ": " + ending + "\n";
   text += group.sagas == 1 ? "  key:" : "  keys:";
   for (const auto& key : group.keys) text += (&key == group.keys.data() ? " " : ", ") + key;
@@ -49,6 +50,7 @@ std::string EndingTally::group_text(const Heading& heading, const Group& group) 
   text += "\n";
   if (!difference.empty()) text += "  first difference: " + difference + "\n";
   if (!group.doubt.empty()) text += "  why: " + group.doubt + "\n";
+  if (!alone.empty()) text += "  if the other sagas do not affect it: " + alone + "\n";
   return text;
 }
 

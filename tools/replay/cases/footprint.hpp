@@ -1,37 +1,51 @@
 #pragma once
 
+#include "contract/model.hpp"
 #include "replay/cases/saga_rerun.hpp"
 
 namespace quadrille::cases {
 
-/// A saga's use of something that other sagas use too. A write can affect a later read of the same subject.
+/// What a run does with an aggregate, a counted resource or the tables of its participant.
+enum class Use : std::uint8_t {
+  granted_take,
+  refused_take,
+  give,
+  query,
+  write,
+  new_statement,  ///< the recording lacks it, so it has not met the rows of other sagas
+  own_aggregate,
+  shared_aggregate,
+};
+
+/// One use of something that other sagas may use too.
 struct Touch {
-  /// Its first line is for the user, such as `the resource stock of shipping`. A second line narrows it down to some
-  /// rows of a table, or to one direction in which a balance moves.
+  /// Its first line is for the user, such as `the resource stock of shipping`. A second line has an aggregate's key.
+  /// All tables of a participant are one subject, because views, triggers and constraints connect them.
   std::string subject;
-  TimePoint at;
+  Use use = Use::write;
+  TimePoint at;  ///< when its run begins
+  /// It happens at some time between these two.
+  TimePoint earliest;
+  TimePoint latest;
+  bool is_off_schedule = false;  ///< the recording no longer tells its order among the touches of other sagas
 
   [[nodiscard]] std::string name() const { return subject.substr(0, subject.find('\n')); }
 };
 
-/// The aggregates, counted resources and tables through which sagas affect each other.
+/// From `earliest` on, a use of the subject may have another result than the rerun has given it.
+struct Influence {
+  std::string subject;
+  Use on = Use::write;
+  TimePoint at;  ///< when the run begins that causes it
+  TimePoint earliest;
+};
+
+/// How a saga can affect the others, and they it. Changed events are not in here, because SharedStreams carries them.
 struct Footprint {
-  std::vector<Touch> reads;
-  std::vector<Touch> moved_reads;  ///< those that got a recorded answer, although they now happen at another time
-  std::vector<Touch> writes;       ///< in the recording or in the rerun
-  std::vector<Touch> changes;      ///< the writes to resources and tables that happen in only one of the two
+  std::vector<Touch> touches;
+  std::vector<Influence> influences;
 };
 
-[[nodiscard]] Footprint footprint_of(const SagaRerun& rerun);
-
-/// A saga among the others of one `what-if`.
-struct SharingSaga {
-  std::string key;
-  Footprint footprint;
-  TimePoint unknown_from = TimePoint::max();  ///< from then on, nobody knows what it would write
-};
-
-/// For each saga, why another one makes its ending unknown. The text is empty if none does.
-[[nodiscard]] std::vector<std::string> doubts_from_sharing(const std::vector<SharingSaga>& sagas);
+[[nodiscard]] Footprint footprint_of(const SagaRerun& rerun, const contract::Model& model);
 
 }  // namespace quadrille::cases

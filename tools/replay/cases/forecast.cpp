@@ -7,6 +7,7 @@
 #include "replay/cases/tally.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace quadrille::cases {
 namespace {
@@ -43,9 +44,20 @@ bool has_other_events(const SagaRerun& rerun) {
   return !rerun.saga.header().carried_event().empty() || !rerun.saga.header().dropped_event().empty();
 }
 
+/// The time from which the rerun does not know what the saga would do.
+TimePoint unknown_from(const SagaRerun& rerun, const Forecast& forecast) {
+  if (!forecast.may_have_changed) return TimePoint::max();
+  const auto kind = forecast.prediction.kind;
+  if (!rerun.course || kind == Prediction::Kind::cannot_tell || kind == Prediction::Kind::step_fails)
+    return rerun.differs_from != TimePoint::max() ? rerun.differs_from : start_of(rerun.saga);
+  // A saga that still runs where its play ends may yet debit the account of a later one.
+  return forecast.prediction.is_unfinished ? end_of_play(rerun.saga) : TimePoint::max();
+}
+
 void cannot_tell(const std::string& why, Forecast& forecast) {
   if (forecast.may_have_changed && forecast.prediction.kind == Prediction::Kind::cannot_tell) return;
-  forecast.may_have_changed = true;
+  forecast.alone = forecast.prediction;
+  if (!std::exchange(forecast.may_have_changed, true)) forecast.alone->kind = Prediction::Kind::same_ending;
   forecast.prediction = {Prediction::Kind::cannot_tell, forecast.prediction.recorded, "", why};
 }
 
@@ -121,23 +133,21 @@ void Forecaster::doubt_races(std::vector<SagaRerun>& reruns) const {
 }
 
 void Forecaster::remember(const SagaRerun& rerun, std::uint64_t revision) {
-  const auto& forecast = forecasts_.emplace_back(forecast_alone(rerun, find_contracts_(rerun.saga), participants_));
-  auto& sharing = sharing_.emplace_back(SharingSaga{forecast.key, footprint_of(rerun)});
-  bases_.push_back({rerun.saga.header().saga_id(), SharedStreams::uses_of(rerun), revision});
-  if (!forecast.may_have_changed) return;
-  const auto kind = forecast.prediction.kind;
-  // A saga that still runs where its play ends may yet debit the account of a later one.
-  const bool has_ended = rerun.course && !forecast.prediction.is_unfinished;
-  const bool is_known = has_ended && kind != Prediction::Kind::cannot_tell && kind != Prediction::Kind::step_fails;
-  if (!is_known) sharing.unknown_from = rerun.differs_from;
+  static const contract::Model no_contracts;
+  const auto* contracts = find_contracts_(rerun.saga);
+  const auto& forecast = forecasts_.emplace_back(forecast_alone(rerun, contracts, participants_));
+  sharing_.push_back({forecast.key,
+                      footprint_of(rerun, contracts != nullptr ? contracts->graph().model() : no_contracts),
+                      unknown_from(rerun, forecast)});
+  bases_.push_back({rerun.saga.header().saga_id(), SharedStreams::uses_of(rerun), revision, start_of(rerun.saga)});
 }
 
 std::vector<Forecast> Forecaster::finish() && {
   for (std::size_t i = 0; i < bases_.size(); ++i) {
-    const auto& [saga_id, uses, revision] = bases_[i];
+    const auto& [saga_id, uses, revision, start] = bases_[i];
     if (streams_.revision_for(saga_id, uses) == revision) continue;
     cannot_tell("it shares an aggregate with more changed sagas than a rerun follows", forecasts_[i]);
-    sharing_[i].unknown_from = TimePoint();
+    sharing_[i].unknown_from = std::min(sharing_[i].unknown_from, start);
   }
   const auto doubts = doubts_from_sharing(sharing_);
   for (std::size_t i = 0; i < doubts.size(); ++i)

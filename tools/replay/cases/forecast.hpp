@@ -1,8 +1,8 @@
 #pragma once
 
-#include "replay/cases/footprint.hpp"
 #include "replay/cases/prediction.hpp"
 #include "replay/cases/shared_streams.hpp"
+#include "replay/cases/sharing.hpp"
 
 namespace quadrille::cases {
 
@@ -13,6 +13,7 @@ struct Forecast {
   bool may_have_changed = false;  ///< otherwise only `prediction.recorded` is set
   std::string first_difference;   ///< the step that the others follow from; empty if none is known to differ
   bool is_fully_checked = false;
+  std::optional<Prediction> alone{};  ///< the prediction that only the other sagas have put in doubt
 };
 
 /// As if no other saga had changed. The arguments are those of predict_ending().
@@ -38,6 +39,7 @@ class Forecaster {
     std::string saga_id;
     SharedStreams::Uses uses;
     std::uint64_t revision = 0;
+    TimePoint start;
   };
 
   /// Returns the revision of the shared streams on which each saga was played last.

@@ -1,5 +1,6 @@
 #include "replay/cases/prediction.hpp"
 
+#include "contract/participant_traits.hpp"
 #include "history/standing.hpp"
 #include "quadrille/v1/supervision_events.pb.h"
 #include "replay/step_runs.hpp"
@@ -92,7 +93,12 @@ class EndingPredictor {
     for (const auto& doubt : {unknown_result(), missing_program(rerun_participants), unchecked_effect()})
       if (!doubt.empty()) return {Kind::cannot_tell, before.name, "", doubt};
     if (!rerun_.doubts.empty()) return {Kind::cannot_tell, before.name, "", rerun_.doubts.front()};
-    if (keeps_its_course() || !rerun_.course) return {Kind::same_ending, before.name, before.name, ""};
+    if (keeps_its_course() || !rerun_.course)
+      return {.kind = Kind::same_ending,
+              .recorded = before.name,
+              .predicted = before.name,
+              .reason = "",
+              .is_unfinished = !before.is_over};
 
     const auto now = saga_ending(rerun_.course->saga, contracts_);
     const auto failing = std::ranges::find_if(runs_, &ReportedRun::holds_saga_up);
@@ -133,7 +139,8 @@ class EndingPredictor {
       if (event < 0) continue;
       for (const auto node : graph.next(event)) {
         const auto& step = graph.step(node);
-        if (step.emits().empty() || rerun_participants.contains(step.participant)) continue;
+        if (rerun_participants.contains(step.participant) || contract::only_observes(graph.model(), step.participant))
+          continue;
         return step.participant + " takes " + graph.label(event) + ", and was not rerun";
       }
     }

@@ -86,15 +86,6 @@ bool needs_play(const SagaRerun& rerun) {
   });
 }
 
-TimePoint last_recorded_time(const casefile::v1::Case& one) {
-  TimePoint last;
-  for (const auto& event : one.event())
-    if (event.saga_id() == one.header().saga_id()) last = std::max(last, to_time(event.recorded_at()));
-  for (const auto& record : one.header().step_record())
-    last = std::max(last, TimePoint(std::chrono::microseconds(record.time_us())));
-  return last;
-}
-
 }  // namespace
 
 void SagaBatch::add(SagaWithPast one) {
@@ -116,13 +107,22 @@ std::vector<SagaWithPast> SagaBatch::take() {
   return std::exchange(sagas_, {});
 }
 
-Script script_of(const SagaRerun& rerun) {
+TimePoint end_of_play(const casefile::v1::Case& one) {
   // The timer that has ended the recorded saga may now be armed a little later.
   constexpr std::chrono::seconds margin{10};
+  TimePoint last;
+  for (const auto& event : one.event())
+    if (event.saga_id() == one.header().saga_id()) last = std::max(last, to_time(event.recorded_at()));
+  for (const auto& record : one.header().step_record())
+    last = std::max(last, TimePoint(std::chrono::microseconds(record.time_us())));
+  return last + margin;
+}
+
+Script script_of(const SagaRerun& rerun) {
   Script script{.recorded = &rerun.saga, .others = rerun.others};
   script.others.past.insert(rerun.past.begin(), rerun.past.end());  // the streams that no other saga has changed
   script.settings.set_compares(true);
-  *script.settings.mutable_pace()->mutable_horizon() = to_timestamp(last_recorded_time(rerun.saga) + margin);
+  *script.settings.mutable_pace()->mutable_horizon() = to_timestamp(end_of_play(rerun.saga));
   return script;
 }
 

@@ -42,7 +42,8 @@ class SagaBatch {
 [[nodiscard]] std::vector<SagaRerun> rerun_batch(const std::vector<Program>& programs, std::vector<SagaWithPast> sagas,
                                                  const ProgramRunner& runner = run);
 
-/// The script of a saga that is played until the time of its last recorded step.
+/// A saga is played until shortly after its last recorded step.
+[[nodiscard]] TimePoint end_of_play(const casefile::v1::Case& one);
 [[nodiscard]] Script script_of(const SagaRerun& rerun);
 /// Plays the sagas, again if they were played before, and puts what happens into their reports.
 void play_on(const std::vector<Program>& programs, const std::vector<SagaRerun*>& sagas, const ProgramRunner& runner);
