@@ -3,6 +3,7 @@
 #include "core/sql_shape.hpp"
 #include "core/utf8.hpp"
 #include "replay/casefile/effect_text.hpp"
+#include "runtime/records/resource_effects.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -53,6 +54,12 @@ const control::v1::Effect* EffectComparison::counterpart(const Effect& changed) 
     if (fits && replaced_.insert(recorded).second) return recorded;
   }
   return nullptr;
+}
+
+std::ptrdiff_t EffectComparison::new_requests() const { return std::ranges::count_if(added_, runtime::is_request); }
+
+bool EffectComparison::omits_requests() const {
+  return std::ranges::any_of(unused_, [](const Effect* recorded) { return runtime::is_request(*recorded); });
 }
 
 bool EffectComparison::takes_less_than_granted(const Effect& call) const {

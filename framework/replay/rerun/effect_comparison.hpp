@@ -22,6 +22,9 @@ class EffectComparison {
   const Effect* counterpart(const Effect& changed);
   /// The recorded effects that the step has not repeated so far, in their order.
   [[nodiscard]] const std::vector<const Effect*>& unused() const { return unused_; }
+  /// How many calls and statements of the step are not in the record.
+  [[nodiscard]] std::ptrdiff_t new_requests() const;
+  [[nodiscard]] bool omits_requests() const;
   void note_unchecked(std::string what) { unchecked_.insert(std::move(what)); }
 
   /// The step has taken back its repetition of this recorded change of a resource.

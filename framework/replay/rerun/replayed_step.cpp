@@ -8,10 +8,23 @@
 #include "runtime/records/resource_effects.hpp"
 #include "runtime/records/step_recorder.hpp"
 
+#include <ranges>
+
 namespace quadrille::rerun {
 namespace {
 
 constexpr const char* missing_reference = "23503";  ///< the SQLSTATE foreign_key_violation
+constexpr const char* export_flag = "--with-personal-data to the export";
+
+/// By how much these effects have raised the free balance of the resource.
+template <class Effects>
+long double sum_of_changes(const Effects& effects, const std::string& resource) {
+  long double sum = 0;
+  for (const control::v1::Effect& effect : effects)
+    if (runtime::balance_change(effect) != 0 && effect.argument(0) == resource)
+      sum += static_cast<long double>(runtime::balance_change(effect));
+  return sum;
+}
 
 [[noreturn]] void throw_recorded(const control::v1::Effect& effect) {
   using control::v1::Effect;
@@ -104,7 +117,8 @@ const ReplayedStep::Effect* ReplayedStep::answer_call(Effect& call, const Effect
       return replaced;
     }
   }
-  watch_.answer_flag = answer_flag(call, answer_form(*call_));
+  const bool is_redacted = recorded != nullptr && recorded->redacted_result();
+  watch_.answer_flag = is_redacted ? export_flag : answer_flag(call, answer_form(*call_));
   execute();
   return nullptr;
 }
@@ -112,8 +126,12 @@ const ReplayedStep::Effect* ReplayedStep::answer_call(Effect& call, const Effect
 void ReplayedStep::run_changed_query(const Effect& query, const Effect* recorded, const Execute& execute) const {
   const auto rows = "the rows of `" + to_text(query.argument(0)) + "`";
   const auto* replaced = recorded != nullptr ? recorded : watch_.effects.counterpart(query);
-  if (recorded != nullptr && recorded->redacted_result()) watch_.stop(rows);
+  if (recorded != nullptr && recorded->redacted_result()) {
+    watch_.answer_flag = export_flag;
+    watch_.stop(rows);
+  }
   if (!tables_.can_run() || tables_.is_unlike(replaced)) {
+    watch_.answer_flag = tables_.has_scratch() ? "--migrations with the rows that it needs" : "--store postgres";
     watch_.effects.note_unchecked(
         tables_.has_scratch()
             ? "a query, because the scratch database lacks rows that the recorded statements saw; add them to a copy "
@@ -150,6 +168,11 @@ const ReplayedStep::Effect* ReplayedStep::answer_sql(const Effect& sql, const Ef
   if (stands && tables_.is_unlike(recorded))
     watch_.effects.note_unchecked("whether a migration changes the result of `" + to_text(statement) +
                                   "`; the scratch database answers differently, and the recorded result is used");
+  const bool may_be_rejected =
+      !is_query && control_of(statement) == SqlControl::none && (!stands || tables_.has_changes());
+  if (may_be_rejected && !tables_.has_scratch() && watch_.compares_effects)
+    watch_.effects.note_unchecked(
+        "whether a constraint rejects a write; --store postgres runs it on a scratch database");
   if (!stands) tables_.note_changed(sql);
   try {
     if (!stands && is_query)
@@ -165,11 +188,20 @@ const ReplayedStep::Effect* ReplayedStep::answer_sql(const Effect& sql, const Ef
   return stands ? recorded : nullptr;
 }
 
+bool ReplayedStep::meets_other_balance(const Effect& take) const {
+  const auto precedes_it = [&](const Effect& recorded) { return &recorded != &take; };
+  const auto before = sum_of_changes(watch_.record->effect() | std::views::take_while(precedes_it), take.argument(0));
+  const auto now = sum_of_changes(watch_.performed, take.argument(0));
+  return take.number() != 0 ? now < before : now > before;
+}
+
 const ReplayedStep::Effect* ReplayedStep::answer_resource(const Effect& use, const Effect* recorded,
                                                           const Execute& execute) const {
   if (!has_result(recorded)) recorded = nullptr;
   if (recorded != nullptr && recorded->exception() != Effect::NONE) return recorded;
   const bool takes = use.function() == "hold" || (use.function() == "add" && use.argument(1).starts_with('-'));
+  if (takes && recorded != nullptr && meets_other_balance(*recorded))
+    watch_.effects.note_unchecked("a take or a hold after the step has changed its resource differently");
   if (takes && watch_.compares_effects)
     watch_.said_no = recorded != nullptr ? recorded->number() == 0 : watch_.effects.assume_refusal(use, watch_.said_no);
   execute();  // for the report's balances
@@ -202,6 +234,9 @@ void ReplayedStep::perform(Effect& effect, const Execute& execute) const {
   performed = effect;
   if (runtime::balance_change(effect) != 0) watch_undoing(recorded);
   runner().note_effect(effect);
+  // A run goes on if its withdrawal throws, unless the runtime has stopped it, as for a call with an unknown result.
+  if (is_call && answer != nullptr && effect.exception() == Effect::OTHER && runner().is_withdrawing())
+    watch_.ending_error = to_text(effect.error());
   if (effect.exception() != Effect::NONE) throw_recorded(effect);
 }
 

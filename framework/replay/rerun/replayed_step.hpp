@@ -28,6 +28,8 @@ class ReplayedStep final : public runtime::EffectStep {
   const Effect* answer_call(Effect& call, const Effect* recorded, const Execute& execute) const;
   const Effect* answer_sql(const Effect& sql, const Effect* recorded, const Execute& execute) const;
   const Effect* answer_resource(const Effect& use, const Effect* recorded, const Execute& execute) const;
+  /// Whether the step's own changes so far could turn this recorded take or hold.
+  [[nodiscard]] bool meets_other_balance(const Effect& take) const;
   void use_supplied_answer(const std::string& answer, Effect& call) const;
   void run_changed_query(const Effect& query, const Effect* recorded, const Execute& execute) const;
   /// Notes it if the run takes back the change of a resource that it has just performed. `recorded` may be null.

@@ -315,7 +315,8 @@ class Varied {
     auto& watch = call.did.watch = watch_for(part_, plan_, run, recorded_events(call.item));
     watch.has_diverged = true;
     // An orchestrator measures its timeouts across its runs, so they all need one clock.
-    if (!part_.orchestrates()) watch.time_offset = time_offset(run, now(), largest_offset_);
+    const bool tries_other_timing = variation_.pace().has_uniform_from() || variation_.pace().is_slow();
+    if (!part_.orchestrates() && !tries_other_timing) watch.time_offset = time_offset(run, now(), largest_offset_);
     auto outcome = run_watched(call, run_code);
     done_.insert(call.item);
     if (!variation_.set().empty()) set_fields(call, *outcome);
@@ -393,7 +394,14 @@ class Varied {
   }
 
   /// The engine's steps take no time, and its timers are never late. So the next steps would run ever earlier.
-  static TimePoint::duration time_until_commit(const Call& call) {
+  TimePoint::duration time_until_commit(const Call& call) const {
+    const auto& effects = call.did.watch.effects;
+    if (variation_.pace().is_slow()) return recorded_duration(call) + effects.new_requests() * same_moment;
+    const bool may_be_quick = variation_.pace().has_uniform_from() && effects.omits_requests();
+    return may_be_quick ? TimePoint::duration() : recorded_duration(call);
+  }
+
+  static TimePoint::duration recorded_duration(const Call& call) {
     const auto& recorded = recorded_events(call.item);
     if (recorded.empty() || call.run.record == nullptr || !call.run.record->error().empty()) return {};
     const auto lateness = call.run.start == Run::TIMER ? call.did.watch.time_offset : TimePoint::duration();

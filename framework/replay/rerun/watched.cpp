@@ -113,6 +113,7 @@ void Watch::stop(const std::string& what) {
 void Watch::throw_if_stopped() const {
   if (unanswerable)
     throw Error(Disposition::park, "the recording does not contain " + asked.back(), ReasonClass::contract);
+  if (!ending_error.empty()) throw std::runtime_error(ending_error);
 }
 
 void Watch::assume(const std::string& what, const std::string& how) {

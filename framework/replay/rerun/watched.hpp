@@ -27,6 +27,7 @@ struct Watch {
   bool said_no = false;            ///< and that was a failure: what it wanted to hold was not free
   std::vector<std::string> asked;  ///< for which the record has no answer
   bool unanswerable = false;       ///< one of them ended the step
+  std::string ending_error;        ///< the runtime's own, which has ended the recorded run although it was caught
   std::vector<casefile::v1::Wanted> wanted;
   std::string run;                                          ///< STEP:CAUSE-ID
 

@@ -6,8 +6,13 @@
 #include <cstdint>
 #include <cstdlib>
 
-/// What a recorded effect means for a counted resource, whose name is its first argument.
+/// What a recorded effect means. That of a counted resource has its name as the first argument.
 namespace quadrille::runtime {
+
+/// A call or a statement, whose duration and result only another system knows.
+[[nodiscard]] inline bool is_request(const control::v1::Effect& effect) {
+  return effect.function() == "outside" || effect.function() == "sql";
+}
 
 /// What a take or a hold has asked for. It is 0 for any other effect.
 [[nodiscard]] inline std::int64_t amount_wanted(const control::v1::Effect& effect) {

@@ -170,6 +170,18 @@ TEST_F(FeatureMix, IsRightForTheDesignsOfEarlierFindings) {
        .stations = {{.number = "1", .shape = Shape::join, .keys = Keys::none, .instances = 2},
                     {.number = "2", .keys = Keys::at_most_once, .is_limited = true},
                     {.number = "3", .keys = Keys::at_most_once, .is_pivot = true, .waits = true, .instances = 2}}},
+      // A timer's withdrawal meets a call that needs an operator, which a rerun must not take for the provider's error.
+      {.seed = 91265,
+       .has_timeout = true,
+       .has_cancel = true,
+       .stations = {{.number = "1", .keys = Keys::none, .waits = true, .uses_sdk = true, .is_limited = true},
+                    {.number = "2",
+                     .keys = Keys::none,
+                     .is_pivot = true,
+                     .is_shared = true,
+                     .waits = true,
+                     .has_timer = true,
+                     .is_limited = true}}},
       // The orchestrator handles two replies in another order than the stream has them, and ignores the first.
       {.seed = 20270126,
        .is_orchestrated = true,

@@ -1,10 +1,12 @@
 // How a rerun answers and compares the calls, takes and failures of a step.
 #include "quadrille/provider.hpp"
 #include "quadrille/testing/provider.hpp"
+#include "replay/cases/forecast.hpp"
 #include "replay/cases/program.hpp"
 #include "replay/rerun/bench.hpp"
 #include "replay/rerun/effect_comparison.hpp"
 #include "replay/rerun/variation.hpp"
+#include "unit/rerun/in_process.hpp"
 #include "unit/rerun/parsed.hpp"
 #include "unit/rerun/scripted_bazaar.hpp"
 
@@ -28,6 +30,17 @@ TEST_F(RerunEffects, AreDifferentIfOneIsOmittedAddedOrMoved) {
   EXPECT_EQ(changed({take(2)}, {take(2), give(1)}), different + "+ add(stock, 1)");
   EXPECT_EQ(changed({ask("rate"), give(1), give(2)}, {give(2), give(1), ask("rate")}),
             different + "~ add(stock, 2) now precedes call(rate)");
+}
+
+TEST_F(RerunEffects, ATakeIsNotCheckedIfItsStepHasChangedTheBalanceAgainstIt) {
+  const auto is_in_doubt = [&](const Script& before, const Script& now) {
+    return changed(before, now).contains("after the step has changed its resource differently");
+  };
+  EXPECT_TRUE(is_in_doubt({give(5), take(9)}, {take(9)}));
+  EXPECT_TRUE(is_in_doubt({give(5), take(9)}, {take(9), give(5)}));
+  EXPECT_TRUE(is_in_doubt({take(9)}, {give(5), take(9)}));
+  EXPECT_FALSE(is_in_doubt({take(2)}, {give(5), take(2)}));
+  EXPECT_FALSE(is_in_doubt({give(5), take(9)}, {give(5), take(9)}));
 }
 
 TEST_F(RerunEffects, AreDifferentIfOnlyOneRunUndoesThem) {
@@ -234,6 +247,34 @@ TEST_F(RerunEffects, AStepSeesItsRecordedTimes) {
   EXPECT_EQ(ship_.run(one).run().at(0).trigger_time_us(), recorded.first.time_since_epoch().count());
   EXPECT_EQ(seen.size(), 4U);
   EXPECT_EQ(seen.back(), recorded);
+}
+
+TEST_F(RerunEffects, AnEndingThatDependsOnTheTimeOfAChangedStepCannotBeTold) {
+  namespace cases = quadrille::cases;
+  std::optional<std::chrono::system_clock::time_point> start;
+  const Action begins = [&](Step& step) { return start = start.value_or(step.now()), true; };
+  const auto ending = [&](const Script& before, const Script& now, std::chrono::seconds ships_within) {
+    shipping_.on_ship = {
+        [&, ships_within](Step& step) { return step.now() < start.value_or(step.now()) + ships_within; }};
+    payment_.on_charge = before;
+    const auto one = record();
+    payment_.on_charge = now;
+    cases::InProcess in_process;
+    for (auto* participant : std::initializer_list<quadrille::Participant*>{&order_, &payment_, &shipping_})
+      in_process.add(*participant);
+    auto programs = in_process.programs();
+    for (auto& program : programs) program.answers.push_back(cases::parse_answer("risk=1"));
+    const quadrille::history::Declared contracts(model_);
+    cases::Forecaster forecaster(programs, [&](const Case&) { return &contracts; }, in_process.runner());
+    forecaster.add({{one}});
+    const auto prediction = std::move(forecaster).finish().at(0).prediction;
+    return prediction.predicted + prediction.reason.substr(0, prediction.reason.find(':'));
+  };
+  const auto slow_call = ask("risk", [this](Step&) { return let_time_pass_(8s), true; });
+  EXPECT_EQ(ending({begins, slow_call}, {begins}, 5s), "a race decides its course");
+  EXPECT_EQ(ending({begins, slow_call}, {begins}, 60s), "COMPLETED");
+  EXPECT_EQ(ending({begins}, {begins, slow_call}, 1s), "a race decides its course");
+  EXPECT_EQ(ending({begins}, {begins, slow_call}, 60s), "COMPLETED");
 }
 
 TEST_F(RerunEffects, AnEarlierAttemptThatNowEndsOtherwiseIsNotChecked) {

@@ -16,6 +16,7 @@ struct SharingRun {
   int second = 0;
   std::string recorded;
   std::optional<std::string> now{};
+  std::string participant = "shop";
 };
 
 contract::Model shop_model(bool is_shared) {
@@ -34,11 +35,13 @@ SharingSaga sharing_order(const std::string& key, const std::vector<SharingRun>&
     const auto second = std::to_string(run.second);
     const auto index = std::to_string(rerun.saga.header().step_record_size());
     *rerun.saga.mutable_header()->add_step_record() = parsed<control::v1::StepRecord>(
-        "participant: 'shop' step: 'Sell' time_us: " + second + "000000 " + run.recorded);
+        "participant: '" + run.participant + "' step: 'Sell' time_us: " + second + "000000 " + run.recorded);
     if (!run.now) continue;
     *play.add_run() =
         parsed<casefile::v1::Run>("step_record: " + index + " at { seconds: " + second + " } " + *run.now);
-    rerun.differs_from = std::min(rerun.differs_from, TimePoint(std::chrono::seconds(run.second)));
+    // A run that differs has the time of its events, which is its end.
+    const auto took = std::chrono::microseconds(rerun.saga.header().step_record().rbegin()->duration_us());
+    rerun.differs_from = std::min(rerun.differs_from, TimePoint(std::chrono::seconds(run.second) + took));
     rerun.course = Course{{}, {{0, play}}};
   }
   return {key, footprint_of(rerun, model)};
@@ -86,17 +89,18 @@ TEST(UnknownSaga, MayChangeAnythingThatIsShared) {
                           sharing_order("a", {{2, taken(2, 1), taken(1, 1)}}),
                           sharing_order("b", {{3, taken(1, 0) + "key: 'b'"}}),
                           sharing_order("c", {{4, gifts}}),
-                          sharing_order("d", {{5, statement("SELECT 1 FROM notes")}}),
+                          sharing_order("d", {{5, statement("SELECT 1 FROM notes"), {}, "mail"}}),
                           sharing_order("e", {{6, "key: 'ada'"}}, shop_model(true)),
                           sharing_order("b again", {{7, "key: 'b'"}}),
                           sharing_order("alone", {{8, "key: 'alone'"}})};
   const auto uses = [](const std::string& what) {
-    return "it uses " + what + " of shop after the course of b has become unknown";
+    return "it uses " + what + " after the course of saga b has become unknown";
   };
   EXPECT_THAT(
       doubts_from_sharing(sagas),
-      ElementsAre("", "", "it shares the resource stock of shop with a, which now changes that differently",
-                  uses("the resource gifts"), uses("the tables"), uses("an aggregate"), uses("an aggregate"), ""));
+      ElementsAre("", "", "saga a now changes the resource stock of shop differently, and this one depends on that",
+                  uses("the resource gifts of shop"), uses("the tables of mail"), uses("an aggregate of shop"),
+                  uses("an aggregate of shop"), ""));
 }
 
 TEST(SharedTables, AreOneSubjectBecauseOfViewsTriggersAndConstraints) {
@@ -108,6 +112,12 @@ TEST(SharedTables, AreOneSubjectBecauseOfViewsTriggersAndConstraints) {
   EXPECT_EQ(with("INSERT INTO coupons VALUES (1)", "INSERT INTO coupons VALUES (2)"), "b");
   EXPECT_EQ(with("SELECT reserve(1)", "SELECT n FROM notes"), "b");
   EXPECT_EQ(with("SELECT n FROM notes", "DELETE FROM notes"), "");
+}
+
+TEST(SharedTables, IncludeThatOfTheBalances) {
+  EXPECT_EQ(unknown_keys({sharing_order("a", {{1, taken(1, 1), ""}}),
+                          sharing_order("b", {{2, statement("SELECT total FROM quadrille.quantities")}})}),
+            "b");
 }
 
 TEST(SharedTables, HaveRowsOfEarlierSagasThatANewStatementHasNotSeen) {
@@ -141,6 +151,17 @@ TEST(ChangedTiming, RacesWithTheSagasThatItMayOvertake) {
   EXPECT_EQ(with(22, taken(1, 0)), "");
   EXPECT_EQ(with(12, taken(1, 1)), "") << "both takes are granted in either order";
   EXPECT_EQ(with(12, "key: 'ada'"), "ab");
+}
+
+TEST(ChangedTiming, FollowsFromStatementsAndFromEachNewCall) {
+  const auto with = [](const std::string& before, const std::string& now, int second) {
+    return unknown_keys({sharing_order("a", {{10, before + taken(1, 1), now + taken(1, 1)}}),
+                         sharing_order("b", {{second, taken(1, 0)}})});
+  };
+  const std::string call = "effect { function: 'outside' argument: 'risk' } ";
+  EXPECT_EQ(with("duration_us: 8000000 " + statement("SELECT 1 FROM slow_report"), "", 12), "ab");
+  EXPECT_EQ(with("", call, 16), "");
+  EXPECT_EQ(with("", call + call + call, 16), "ab");
 }
 
 }  // namespace

@@ -45,6 +45,8 @@ class RerunOfSql : public ScriptedBazaar {
   const std::string trip_2_ = "INSERT INTO trips VALUES (2)";
   const std::string no_rows_ =
       " | unchecked a query without recorded rows; --store postgres runs it on a scratch database";
+  const std::string may_be_rejected_ =
+      " | unchecked whether a constraint rejects a write; --store postgres runs it on a scratch database";
   quadrille::support::TemporaryDatabase database_;
   const std::unique_ptr<quadrille::Store> owner_ = connect(database_.owner_url());
   quadrille::rerun::Rerunner in_memory_{shipping_};
@@ -57,6 +59,15 @@ std::string instead(const std::string& before, const std::string& now) {
 }
 
 std::string needs_rows(const std::string& query) { return " | needs the rows of `" + query + "`"; }
+
+TEST_F(RerunOfSql, DoesNotAssumeThatAConstraintAcceptsAWriteAfterAChange) {
+  const auto emptied = sql("DELETE FROM trips");
+  const auto without_delete = record_ship({sql(trip_1_), emptied, sql(trip_1_)}, {sql(trip_1_), sql(trip_1_)});
+  EXPECT_THAT(in_memory(without_delete), ::testing::HasSubstr(may_be_rejected_));
+  EXPECT_THAT(on_scratch(without_delete), ::testing::HasSubstr("Shipped -> an error"));
+  EXPECT_THAT(in_memory(record_ship({sql(trip_1_)}, {sql(trip_2_)})), ::testing::HasSubstr(may_be_rejected_));
+  EXPECT_EQ(in_memory(record_ship({sql(trip_1_)}, {sql(trip_1_)})), "Ship same: Shipped -> Shipped");
+}
 
 TEST_F(RerunOfSql, AnswersAChangedQueryOnlyFromADatabaseThatHasTheRecordedRows) {
   const std::string stopped =
@@ -98,7 +109,7 @@ TEST_F(RerunOfSql, AsksAgainAfterAWriteThatHasChanged) {
   EXPECT_EQ(on_scratch(one), "Ship same: Shipped -> Shipped");
   shipping_.on_ship = {sql(trip_2_), sql(trips_)};
   EXPECT_EQ(in_memory(one), "Ship different: Shipped -> could not be checked" + instead(trip_1_, trip_2_) +
-                                needs_rows(trips_) + no_rows_);
+                                needs_rows(trips_) + no_rows_ + may_be_rejected_);
   EXPECT_EQ(on_scratch(one), shipped + instead(trip_1_, trip_2_));
   shipping_.on_ship = {sql(trips_)};
   EXPECT_EQ(
@@ -109,7 +120,8 @@ TEST_F(RerunOfSql, AsksAgainAfterAWriteThatHasChanged) {
 
   one = record_ship({sql(trip_1_), sql(vans_)}, {sql(trip_2_), sql(vans_)});
   EXPECT_EQ(in_memory(one), shipped + instead(trip_1_, trip_2_) +
-                                " | unchecked whether a changed write affects a later query on another table");
+                                " | unchecked whether a changed write affects a later query on another table" +
+                                may_be_rejected_);
   EXPECT_EQ(on_scratch(one), shipped + instead(trip_1_, trip_2_));
 
   // The write of an earlier step counts too.

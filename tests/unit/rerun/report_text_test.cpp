@@ -216,7 +216,7 @@ TEST(WhatIfTally, GroupsEndingsByTheirFirstDifference) {
   first difference: pay.Charge on Placed: Paid -> an error
 2 of 11 sagas: cannot tell the ending
   keys: 6, 7
-  why: a row
+  why, for 6: a row
 1 of 11 sagas: COMPLETED as before
   key: 5
   first difference: pay.Charge on Placed: Paid -> Paid with other content

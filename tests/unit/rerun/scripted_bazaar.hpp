@@ -106,6 +106,7 @@ class ScriptedBazaar : public ::testing::Test {
   /// Records the order 1 with five items in stock. `story` goes on once the saga stands still.
   Case record(const Story& story = [](auto&) {}) {
     patterns::RecordingWorld world(*tables_);
+    let_time_pass_ = [&world](std::chrono::seconds time) { world.clock().set(world.clock().now() + time); };
     for (auto& role : roles_) world.add(role);
     if (auto opening = world.actor("shipping").store.begin(); opening->quantities().add("stock", 5)) opening->commit();
     Buy order;
@@ -155,6 +156,7 @@ class ScriptedBazaar : public ::testing::Test {
   quadrille::SystemClock clock_;
   std::unique_ptr<quadrille::Store> tables_ = std::make_unique<quadrille::memory::MemoryStore>(clock_);
   quadrille::contract::Model model_;
+  std::function<void(std::chrono::seconds)> let_time_pass_;  ///< only within record()
 
  private:
   using Role = quadrille::testing::Role;

@@ -24,6 +24,15 @@ std::string ending_change_text(const Prediction& prediction) {
   return {};
 }
 
+std::string ending_alone_text(const Forecast& forecast) {
+  if (!forecast.alone) return {};
+  const auto& alone = *forecast.alone;
+  const auto ending = alone.kind == Prediction::Kind::other_ending ? alone.predicted
+                      : alone.kind == Prediction::Kind::step_fails ? "fails in " + alone.reason
+                                                                   : "as before";
+  return " (" + ending + ", unless other sagas affect it)";
+}
+
 }  // namespace
 
 void EndingTally::add(const Forecast& forecast) {
@@ -33,15 +42,16 @@ void EndingTally::add(const Forecast& forecast) {
     return;
   }
   const auto& prediction = forecast.prediction;
-  const auto alone = forecast.alone ? ending_change_text(*forecast.alone) : "";
-  auto& group = groups_[{prediction.kind, ending_change_text(prediction), alone, forecast.first_difference}];
-  if (group.sagas == 0 && prediction.kind == Prediction::Kind::cannot_tell) group.doubt = prediction.reason;
+  const auto ending = ending_change_text(prediction) + ending_alone_text(forecast);
+  auto& group = groups_[{prediction.kind, ending, forecast.first_difference}];
+  if (prediction.kind == Prediction::Kind::cannot_tell && group.sagas == 0) group.doubt = prediction.reason;
+  group.has_other_doubts |= prediction.kind == Prediction::Kind::cannot_tell && prediction.reason != group.doubt;
   ++group.sagas;
   if (group.keys.size() < keys_per_group_) group.keys.push_back(forecast.key);
 }
 
 std::string EndingTally::group_text(const Heading& heading, const Group& group) const {
-  const auto& [kind, ending, alone, difference] = heading;
+  const auto& [kind, ending, difference] = heading;
   auto text = std::to_string(group.sagas) + " of " + sagas_text(sagas_) + ": " + ending + "\n";
   text += group.sagas == 1 ? "  key:" : "  keys:";
   for (const auto& key : group.keys) text += (&key == group.keys.data() ? " " : ", ") + key;
@@ -49,8 +59,8 @@ std::string EndingTally::group_text(const Heading& heading, const Group& group) 
     text += " and " + std::to_string(group.sagas - group.keys.size()) + " more; --show N lists N keys";
   text += "\n";
   if (!difference.empty()) text += "  first difference: " + difference + "\n";
-  if (!group.doubt.empty()) text += "  why: " + group.doubt + "\n";
-  if (!alone.empty()) text += "  if the other sagas do not affect it: " + alone + "\n";
+  if (!group.doubt.empty())
+    text += "  why" + (group.has_other_doubts ? ", for " + group.keys.front() : "") + ": " + group.doubt + "\n";
   return text;
 }
 

@@ -21,9 +21,10 @@ class EndingTally {
     std::size_t sagas = 0;
     std::vector<std::string> keys;
     std::string doubt;  ///< of its first saga
+    bool has_other_doubts = false;
   };
-  /// The kind, the change of the ending, that change if the other sagas had no effect, and the first difference.
-  using Heading = std::tuple<Prediction::Kind, std::string, std::string, std::string>;
+  /// The kind, the change of the ending, and the first difference.
+  using Heading = std::tuple<Prediction::Kind, std::string, std::string>;
 
   [[nodiscard]] std::string group_text(const Heading& heading, const Group& group) const;
 

@@ -30,10 +30,10 @@ bool may_write(const Effect& effect) {
   return !shape.only_reads() || !shape.functions.empty();
 }
 
-/// A call or a timer, which decides when the saga goes on.
+/// A call, a statement or a timer, which decides when the saga goes on.
 bool sets_pace(const Effect& effect) {
-  static const std::set<std::string> changes{"sql", "add", "hold", "release", "settle"};
-  return !changes.contains(effect.function());
+  static const std::set<std::string> of_resources{"add", "hold", "release", "settle"};
+  return !of_resources.contains(effect.function());
 }
 
 bool is_same_request(const Effect& one, const Effect& other) {
@@ -65,6 +65,10 @@ struct SagaRun {
   [[nodiscard]] const Effects& effects() const { return played != nullptr ? played->effect() : record->effect(); }
   [[nodiscard]] bool commits() const { return (played != nullptr ? played->error() : record->error()).empty(); }
 
+  [[nodiscard]] bool has_recorded(const Effect& effect) const {
+    const auto is_same = [&](const Effect& recorded) { return is_same_request(recorded, effect); };
+    return record != nullptr && std::ranges::any_of(record->effect(), is_same);
+  }
   [[nodiscard]] bool has_other_result() const {
     return played != nullptr && casefile::recorded_result(*played) != casefile::current_result(*played);
   }
@@ -90,7 +94,8 @@ class FootprintReader {
     for (const auto& run : runs) {
       if (contract::only_observes(model_, run.participant)) continue;
       // Before the first difference, the saga has run as recorded, even if the play fires a late timer on time.
-      const bool may_differ = std::max(run.at(), run.recorded_at) >= rerun_.differs_from;
+      const bool may_differ = std::max(run.at(), run.recorded_at) + run.took >= rerun_.differs_from;
+      if (may_differ) footprint_.differs_from = std::min({footprint_.differs_from, run.at(), run.recorded_at});
       if (may_differ && run.has_other_timing()) leave_schedule(run);
       if (!run.is_dropped) add_touches(run);
       if (run.has_other_result()) off_schedule_from_ = std::min(off_schedule_from_, run.at());
@@ -144,10 +149,14 @@ class FootprintReader {
     return runs;
   }
 
-  /// The play lets a step take as long as it was recorded, but without its slow call it may take no time at all.
+  /// The play lets a step take as long as it was recorded. Without its slow call it may take no time at all, and each
+  /// new call may delay it.
   void leave_schedule(const SagaRun& run) {
     off_schedule_from_ = std::min(off_schedule_from_, run.at());
-    if (!run.is_dropped) lead_ += run.took;
+    if (run.is_dropped) return;
+    lead_ += run.took;
+    for (const auto& effect : run.effects())
+      if (runtime::is_request(effect) && !run.has_recorded(effect)) lag_ += same_moment;
   }
 
   [[nodiscard]] Touch timing_of(const SagaRun& run) const {
@@ -155,7 +164,7 @@ class FootprintReader {
     touch.is_off_schedule = off_schedule_from_ <= run.at();
     if (!touch.is_off_schedule) return touch;
     touch.earliest = std::max(off_schedule_from_, run.at() - lead_ - same_moment);
-    touch.latest = run.at() + run.took + same_moment;
+    touch.latest = run.at() + run.took + lag_ + same_moment;
     return touch;
   }
 
@@ -182,9 +191,7 @@ class FootprintReader {
 
   void add_statement(const SagaRun& run, const Effect& statement, const Touch& timing) {
     const auto subject = tables_subject(run.participant);
-    const auto is_repeated = [&](const Effect& recorded) { return is_same_request(recorded, statement); };
-    if (run.record == nullptr || std::ranges::none_of(run.record->effect(), is_repeated))
-      add_touch(timing, subject, Use::new_statement);
+    if (!run.has_recorded(statement)) add_touch(timing, subject, Use::new_statement);
     const bool writes = run.commits() && may_write(statement);
     add_touch(timing, subject, writes ? Use::write : Use::query);
     if (writes) add_influence(run, subject, Use::new_statement);
@@ -227,7 +234,9 @@ class FootprintReader {
     for (const auto& [name, change] : balances)
       if (change != 0)
         add_influence(run, resource_subject(run.participant, name), change < 0 ? Use::granted_take : Use::refused_take);
-    if (have_same(may_write, before, now)) return;
+    // A statement can also read the table of the balances.
+    const bool has_same_balances = std::ranges::all_of(balances, [](const auto& entry) { return entry.second == 0; });
+    if (has_same_balances && have_same(may_write, before, now)) return;
     for (const auto use : {Use::query, Use::write}) add_influence(run, tables_subject(run.participant), use);
   }
 
@@ -247,6 +256,7 @@ class FootprintReader {
   TimePoint last_event_at_;
   TimePoint off_schedule_from_ = TimePoint::max();
   TimePoint::duration lead_{};  ///< by how much the real saga may be ahead of the play
+  TimePoint::duration lag_{};   ///< and behind it
   std::map<std::pair<std::string, Use>, Influence> influences_;
   Footprint footprint_;
 };

@@ -44,6 +44,7 @@ struct Influence {
 struct Footprint {
   std::vector<Touch> touches;
   std::vector<Influence> influences;
+  TimePoint differs_from = TimePoint::max();  ///< when the first run begins that may differ
 };
 
 [[nodiscard]] Footprint footprint_of(const SagaRerun& rerun, const contract::Model& model);

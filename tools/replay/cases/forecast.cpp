@@ -7,6 +7,7 @@
 #include "replay/cases/tally.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace quadrille::cases {
@@ -40,16 +41,22 @@ bool may_have_changed(const SagaRerun& rerun) {
   });
 }
 
-bool has_other_events(const SagaRerun& rerun) {
-  return !rerun.saga.header().carried_event().empty() || !rerun.saga.header().dropped_event().empty();
+bool has_differences(const SagaRerun& rerun) {
+  return std::ranges::any_of(rerun.reports | std::views::values, casefile::has_findings);
+}
+
+std::multiset<std::string> event_types(const Course& course) {
+  std::multiset<std::string> types;
+  for (const auto& event : course.saga.event()) types.insert(event.type());
+  return types;
 }
 
 /// The time from which the rerun does not know what the saga would do.
-TimePoint unknown_from(const SagaRerun& rerun, const Forecast& forecast) {
+TimePoint unknown_from(const SagaRerun& rerun, const Forecast& forecast, const Footprint& footprint) {
   if (!forecast.may_have_changed) return TimePoint::max();
   const auto kind = forecast.prediction.kind;
   if (!rerun.course || kind == Prediction::Kind::cannot_tell || kind == Prediction::Kind::step_fails)
-    return rerun.differs_from != TimePoint::max() ? rerun.differs_from : start_of(rerun.saga);
+    return footprint.differs_from != TimePoint::max() ? footprint.differs_from : start_of(rerun.saga);
   // A saga that still runs where its play ends may yet debit the account of a later one.
   return forecast.prediction.is_unfinished ? end_of_play(rerun.saga) : TimePoint::max();
 }
@@ -110,25 +117,25 @@ std::vector<std::uint64_t> Forecaster::carry_changes_over(std::vector<SagaRerun>
   return revisions;
 }
 
-/// Nobody knows how long the events after the first difference would have taken. So the saga is played again with other
-/// delays, and an ending that depends on them cannot be told.
+/// Nobody knows how long the steps and events after the first difference would have taken. So the saga is also played
+/// faster and slower, and a course that depends on that cannot be told.
 void Forecaster::doubt_races(std::vector<SagaRerun>& reruns) const {
   std::vector<SagaRerun*> sagas;
   std::vector<Script> scripts;
   for (auto& one : reruns) {
-    if (!one.course || !one.doubts.empty() || !has_other_events(one)) continue;
-    sagas.push_back(&one);
+    if (!one.course || !one.doubts.empty() || !has_differences(one)) continue;
+    sagas.insert(sagas.end(), 2, &one);
     *scripts.emplace_back(script_of(one)).settings.mutable_pace()->mutable_uniform_from() =
         to_timestamp(one.differs_from);
+    scripts.emplace_back(script_of(one)).settings.mutable_pace()->set_is_slow(true);
   }
   const auto courses = play(programs_, scripts, runner_);
   for (std::size_t i = 0; i < sagas.size(); ++i) {
     auto& one = *sagas[i];
     const auto* contracts = find_contracts_(one.saga);
-    if (contracts == nullptr || !one.course) continue;
-    const auto other_ending = ending_of(courses[i].saga, *contracts);
-    if (other_ending != ending_of(one.course->saga, *contracts))
-      one.doubts.push_back("a race decides it: with other delays between its steps, it is " + other_ending);
+    if (contracts == nullptr || !one.course || event_types(courses[i]) == event_types(*one.course)) continue;
+    one.doubts.push_back("a race decides its course: if its steps take another time, it has other events and is " +
+                         ending_of(courses[i].saga, *contracts));
   }
 }
 
@@ -136,9 +143,9 @@ void Forecaster::remember(const SagaRerun& rerun, std::uint64_t revision) {
   static const contract::Model no_contracts;
   const auto* contracts = find_contracts_(rerun.saga);
   const auto& forecast = forecasts_.emplace_back(forecast_alone(rerun, contracts, participants_));
-  sharing_.push_back({forecast.key,
-                      footprint_of(rerun, contracts != nullptr ? contracts->graph().model() : no_contracts),
-                      unknown_from(rerun, forecast)});
+  auto& sharing = sharing_.emplace_back(
+      forecast.key, footprint_of(rerun, contracts != nullptr ? contracts->graph().model() : no_contracts));
+  sharing.unknown_from = unknown_from(rerun, forecast, sharing.footprint);
   bases_.push_back({rerun.saga.header().saga_id(), SharedStreams::uses_of(rerun), revision, start_of(rerun.saga)});
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <list>
+#include <ranges>
 #include <string_view>
 
 namespace quadrille::cases {
@@ -42,7 +43,8 @@ class SharingDoubts {
       for (const auto& one : touches) doubt_if_influenced(one);
       doubt_first_race(touches);
     }
-    for (const auto& [subject, touches] : touches_) doubt_after_first_unknown(touches);
+    // Aggregates come last, because a resource or a table is the more likely connection.
+    for (const auto& [subject, touches] : touches_ | std::views::reverse) doubt_after_first_unknown(touches);
     return std::move(doubts_);
   }
 
@@ -69,8 +71,9 @@ class SharingDoubts {
 
   [[nodiscard]] std::string influence_text(const Touch& touch, std::size_t saga) const {
     if (touch.use == Use::new_statement)
-      return "it runs a new statement on " + touch.name() + ", and the rerun lacks the rows of " + sagas_[saga].key;
-    return "it shares " + touch.name() + " with " + sagas_[saga].key + ", which now changes that differently";
+      return "saga " + sagas_[saga].key + " has written to " + touch.name() +
+             ", and a new statement of this one has not seen those rows";
+    return "saga " + sagas_[saga].key + " now changes " + touch.name() + " differently, and this one depends on that";
   }
 
   /// `touches` have one subject, and are sorted by their earliest times.
@@ -85,7 +88,7 @@ class SharingDoubts {
         const auto rival = std::ranges::find_if(others, [&](const SagaTouch& other) { return other.saga != one.saga; });
         if (rival == others.end()) continue;
         for (const auto& [saga, other] : {std::pair{one.saga, rival->saga}, {rival->saga, one.saga}})
-          doubt(saga, touch.earliest, "it races with " + sagas_[other].key + " for " + touch.name());
+          doubt(saga, touch.earliest, "it races with saga " + sagas_[other].key + " for " + touch.name());
         return;
       }
       begun[{touch.use, touch.is_off_schedule}].push_back(one);
@@ -100,7 +103,7 @@ class SharingDoubts {
       const bool is_independent = touch->use == Use::give || (touch->use == Use::own_aggregate && has_one_user);
       if (is_independent || touch->latest < from || saga == unknown || !doubts_[saga].empty()) continue;
       doubts_[saga] =
-          "it uses " + touch->name() + " after the course of " + sagas_[unknown].key + " has become unknown";
+          "it uses " + touch->name() + " after the course of saga " + sagas_[unknown].key + " has become unknown";
     }
   }
 
