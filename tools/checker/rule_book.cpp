@@ -14,11 +14,13 @@ const std::vector<RuleText>& rule_book() {
        "exist."},
       {"QDR101", "consumed but never emitted",
        "The step is never triggered, and sagas that need it hang without an error.",
-       "Let the owner of the event emit it, or remove the trigger. A deprecated event may stay beside its successor for "
+       "Let the owner of the event emit it, or remove the trigger. A deprecated event may stay beside its successor "
+       "for "
        "the sagas in flight."},
       {"QDR102", "emitted but never consumed",
        "No step reacts to the event, although its emitter may rely on a reaction.",
-       "Give it a consumer or an END role, or stop emitting it. Set audience: PUBLIC only if the saga goes on without it."},
+       "Give it a consumer or an END role, or stop emitting it. Set audience: PUBLIC only if the saga goes on without "
+       "it."},
       {"QDR103", "one event, two emitters",
        "An event has one owner. With two, its stream has two writers and its meaning can diverge.",
        "Give each participant an event of its own."},
@@ -52,10 +54,12 @@ const std::vector<RuleText>& rule_book() {
        "The saga is reported as finished while its state still changes, so consumers act on a wrong result.",
        "Emit the END event last, make read-only steps OBSERVERs, and move follow-up work into a separate saga."},
       {"QDR113", "a join that cannot be complete",
-       "It waits for an event that cannot come, always or after some result of a step: the saga hangs.",
+       "The join waits for an event that never comes, on every path or after one result of an earlier step. The saga "
+       "then hangs.",
        "Join with ANY, let both branches run, or let that result lead to an end."},
       {"QDR114", "a step that runs twice", "Parallel branches each trigger it: charged twice, shipped twice.",
-       "Let only one of them trigger it, or wait with join: ALL if both come in every run. A compensation needs at most null_safe: true."},
+       "Let only one of them trigger it, or wait with join: ALL if both come in every run. A compensation needs at "
+       "most null_safe: true."},
       {"QDR115", "a join that may wait forever",
        "A partial join waits without a timeout, or combines unrelated events.",
        "Join events of one key, and arm a timer or give the saga a deadline."},
@@ -110,7 +114,8 @@ const std::vector<RuleText>& rule_book() {
        "request.",
        "Set idempotency_key to the field that the other system uses to detect duplicates."},
       {"QDR135", "a missing or second pivot in an orchestrated saga",
-       "A step that cannot be undone needs a pivot before it. With two pivots, the second may fail after the first has succeeded.",
+       "A step that cannot be undone needs a pivot before it. With two pivots, the second may fail after the first has "
+       "succeeded.",
        "Set kind: PIVOT on the one step that commits the saga to completion."},
       {"QDR136", "a compensation after the pivot of an orchestrated saga",
        "From the pivot on nothing is undone, so the compensation is never commanded.",
@@ -169,7 +174,7 @@ const std::vector<RuleText>& rule_book() {
        "Let the timeout lead to the step's compensation before the saga ends. A waiting pivot declares late_success."},
       {"QDR165", "a state that depends on step order",
        "Two concurrent steps change one aggregate, and the last write wins.",
-       "Set write: DELTA on both, or let one settle the other."},
+       "Set write: DELTA on both, or name one of the two in the other's `settles`."},
       {"QDR166", "a timer that can undo a completed saga",
        "Nothing cancels the timer, so it starts a compensation after the saga has completed.",
        "Let the timer's participant consume the success, and name the timer in that step's `settles`."},
@@ -184,11 +189,11 @@ const std::vector<RuleText>& rule_book() {
        "Mark the string field that names its aggregate with [(quadrille.v1.field).key = true]."},
       {"QDR171", "a key that changes on the way",
        "The events of one saga go to different streams, with no common ordering, version check or key. "
- "A text key that becomes an integer parks order 007.",
+       "A text key that becomes an integer parks order 007.",
        "Use one key of one type through the saga; where another aggregate begins, set new_instance: true."},
       {"QDR172", "personal data in an event",
        "Events are copied widely, and `quadrille erase` does not reach backups, exported files or other systems. "
-"A field that gets such data by name and lacks its mark is never hidden or erased.",
+       "A field that gets such data by name and lacks its mark is never hidden or erased.",
        "Record a reference instead, or add an INDIRECT field by which `quadrille erase` finds the person and waive "
        "this."},
       {"QDR173", "a change that breaks the wire format",
@@ -224,7 +229,8 @@ const std::vector<RuleText>& rule_book() {
        "Copy the reference into the event that the command records, and mark it INDIRECT."},
       {"QDR185", "a field of an orchestrator's data that copying gets wrong",
        "A command carries an empty or outdated value, so a step charges or refunds the wrong amount.",
-       "Name the field like its source, mark it optional in a reply that changes it, and let a compensation take the results of its step from the event that it undoes."},
+       "Name the field like its source, mark it optional in a reply that changes it, and let a compensation take the "
+       "results of its step from the event that it undoes."},
       {"QDR186", "a message with the keys of two sagas",
        "The message takes the key of the saga that its file declares first. Two returns of one order then share an "
        "aggregate, and the second is refused.",
@@ -232,7 +238,8 @@ const std::vector<RuleText>& rule_book() {
       {"QDR187", "participants whose steps are elsewhere",
        "The contracts have only the events of these participants. The rules that need a whole saga, such as those on "
        "compensations and races, are not applied to the sagas in which they take part.",
-       "Nothing is wrong in one team's repository. Run `quadrille can-deploy`, or check all teams' contracts together."},
+       "Nothing is wrong in one team's repository. Run `quadrille can-deploy`, or check all teams' contracts "
+       "together."},
       {"QDR190", "a short duplicate window",
        "The relay republishes unacknowledged events. After the window, the broker stores them twice.",
        "Set duplicate_window to two minutes or more."},

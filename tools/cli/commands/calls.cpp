@@ -131,10 +131,10 @@ void add_calls(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<CallsOptions>();
   auto* calls = app.add_subcommand(
       "calls",
-      "List and settle outside calls whose result is unknown.\n\n"
+      "List and decide outside calls whose result is unknown.\n\n"
       "A participant repeats such a call under its idempotency key until it is answered or its resend\n"
-      "window ends. Then look the key up at the provider and settle the call. The action is written to the\n"
-      "participant's audit trail and recorded as ActTaken. A call whose step has given up stays listed\n"
+      "window ends. Then look the key up at the provider and decide the call. The action is written to the\n"
+      "participant's audit trail and recorded as ActTaken. A call whose step has given up is reported\n"
       "with your answer until its command is sent again, a compensation gets it, or you dismiss it.\n\n"
       "  quadrille calls list\n"
       "  quadrille calls settle 7c1e... --answer ch_81 --why \"ticket 41\"\n"

@@ -58,10 +58,10 @@ void add_recover(CLI::App& app, int& exit_code) {
       ->allow_extra_args(false)
       ->check(CLI::ExistingFile);
   command
-      ->add_option(
-          "--program", options->programs,
-          "PARTICIPANT=PATH: rerun the restored steps in this program to rebuild their holds and SQL. Use it only if "
-          "every outside call takes the step's idempotency key")
+      ->add_option("--program", options->programs,
+                   "PARTICIPANT=PATH: run the restored steps again in this program, to rebuild their holds and SQL. "
+                   "Use it only if "
+                   "every outside call takes the step's idempotency key")
       ->allow_extra_args(false)
       ->needs(apply);
   command
