@@ -173,6 +173,11 @@ const ReplayedStep::Effect* ReplayedStep::answer_sql(const Effect& sql, const Ef
   if (may_be_rejected && !tables_.has_scratch() && watch_.compares_effects)
     watch_.effects.note_unchecked(
         "whether a constraint rejects a write; --store postgres runs it on a scratch database");
+  const auto is_unlike = [this](const Effect& one) { return tables_.is_unlike(&one); };
+  if (may_be_rejected && watch_.record != nullptr && std::ranges::any_of(watch_.record->effect(), is_unlike))
+    watch_.effects.note_unchecked(
+        "whether a constraint rejects a write, because the scratch database has other rows than the recorded "
+        "statements saw");
   if (!stands) tables_.note_changed(sql);
   try {
     if (!stands && is_query)

@@ -253,6 +253,7 @@ TEST_F(RerunEffects, AnEndingThatDependsOnTheTimeOfAChangedStepCannotBeTold) {
   namespace cases = quadrille::cases;
   std::optional<std::chrono::system_clock::time_point> start;
   const Action begins = [&](Step& step) { return start = start.value_or(step.now()), true; };
+  std::vector<quadrille::Participant*> present{&order_, &payment_, &shipping_};
   const auto ending = [&](const Script& before, const Script& now, std::chrono::seconds ships_within) {
     shipping_.on_ship = {
         [&, ships_within](Step& step) { return step.now() < start.value_or(step.now()) + ships_within; }};
@@ -260,8 +261,7 @@ TEST_F(RerunEffects, AnEndingThatDependsOnTheTimeOfAChangedStepCannotBeTold) {
     const auto one = record();
     payment_.on_charge = now;
     cases::InProcess in_process;
-    for (auto* participant : std::initializer_list<quadrille::Participant*>{&order_, &payment_, &shipping_})
-      in_process.add(*participant);
+    for (auto* participant : present) in_process.add(*participant);
     auto programs = in_process.programs();
     for (auto& program : programs) program.answers.push_back(cases::parse_answer("risk=1"));
     const quadrille::history::Declared contracts(model_);
@@ -275,6 +275,8 @@ TEST_F(RerunEffects, AnEndingThatDependsOnTheTimeOfAChangedStepCannotBeTold) {
   EXPECT_EQ(ending({begins, slow_call}, {begins}, 60s), "COMPLETED");
   EXPECT_EQ(ending({begins}, {begins, slow_call}, 1s), "a race decides its course");
   EXPECT_EQ(ending({begins}, {begins, slow_call}, 60s), "COMPLETED");
+  present.pop_back();
+  EXPECT_EQ(ending({begins}, {begins, slow_call}, 1s), "its steps now take another time, and shipping was not rerun");
 }
 
 TEST_F(RerunEffects, AnEarlierAttemptThatNowEndsOtherwiseIsNotChecked) {

@@ -103,6 +103,15 @@ TEST(UnknownSaga, MayChangeAnythingThatIsShared) {
                   uses("an aggregate of shop"), ""));
 }
 
+TEST(UnknownSaga, IsAffectedByTheSagasThatItHasMadeUnknown) {
+  std::vector sagas{sharing_order("a", {{5, taken(1, 1)}}),
+                    sharing_order("b", {{3, statement("SELECT 1 FROM notes")}})};
+  sagas[0].unknown_from = TimePoint(std::chrono::seconds(1));
+  EXPECT_EQ(unknown_keys(sagas), "ab");
+  sagas.pop_back();
+  EXPECT_EQ(unknown_keys(sagas), "");
+}
+
 TEST(SharedTables, AreOneSubjectBecauseOfViewsTriggersAndConstraints) {
   const auto with = [](const std::string& omitted, const std::string& later) {
     return unknown_keys(

@@ -67,6 +67,11 @@ TEST_F(RerunOfSql, DoesNotAssumeThatAConstraintAcceptsAWriteAfterAChange) {
   EXPECT_THAT(on_scratch(without_delete), ::testing::HasSubstr("Shipped -> an error"));
   EXPECT_THAT(in_memory(record_ship({sql(trip_1_)}, {sql(trip_2_)})), ::testing::HasSubstr(may_be_rejected_));
   EXPECT_EQ(in_memory(record_ship({sql(trip_1_)}, {sql(trip_1_)})), "Ship same: Shipped -> Shipped");
+
+  alter(trip_1_);
+  const auto duplicate = record_ship({sql(trip_1_)}, {sql("INSERT INTO trips (n) VALUES (1)")});
+  alter("DELETE FROM trips");
+  EXPECT_THAT(on_scratch(duplicate), ::testing::HasSubstr("because the scratch database has other rows"));
 }
 
 TEST_F(RerunOfSql, AnswersAChangedQueryOnlyFromADatabaseThatHasTheRecordedRows) {

@@ -35,6 +35,7 @@ void ScratchOptions::provide(std::vector<cases::Program>& programs) const {
   for (auto& program : programs) {
     if (program.participant.empty()) program.participant = cases::run(program, {Case()}).front().participant();
     program.environment["QUADRILLE_SCRATCH_DATABASE"] = server->new_database(program.participant);
+    program.has_scratch = true;
   }
 }
 

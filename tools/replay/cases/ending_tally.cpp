@@ -24,8 +24,9 @@ std::string ending_change_text(const Prediction& prediction) {
   return {};
 }
 
-std::string ending_alone_text(const Forecast& forecast) {
-  if (!forecast.alone) return {};
+std::string conditions_text(const Forecast& forecast) {
+  const bool has_result = forecast.prediction.kind != Prediction::Kind::cannot_tell;
+  if (!forecast.alone) return has_result && forecast.rests_on_scratch ? " (on the rows of the migrations)" : "";
   const auto& alone = *forecast.alone;
   const auto ending = alone.kind == Prediction::Kind::other_ending ? alone.predicted
                       : alone.kind == Prediction::Kind::step_fails ? "fails in " + alone.reason
@@ -42,7 +43,7 @@ void EndingTally::add(const Forecast& forecast) {
     return;
   }
   const auto& prediction = forecast.prediction;
-  const auto ending = ending_change_text(prediction) + ending_alone_text(forecast);
+  const auto ending = ending_change_text(prediction) + conditions_text(forecast);
   auto& group = groups_[{prediction.kind, ending, forecast.first_difference}];
   if (prediction.kind == Prediction::Kind::cannot_tell && group.sagas == 0) group.doubt = prediction.reason;
   group.has_other_doubts |= prediction.kind == Prediction::Kind::cannot_tell && prediction.reason != group.doubt;

@@ -153,6 +153,11 @@ class FootprintReader {
   /// new call may delay it.
   void leave_schedule(const SagaRun& run) {
     off_schedule_from_ = std::min(off_schedule_from_, run.at());
+    const Effects none;
+    const auto& before = run.record != nullptr ? run.record->effect() : none;
+    const auto& now = run.is_dropped ? none : run.effects();
+    footprint_.changes_pace |= !have_same(sets_pace, before, now);
+    footprint_.changes_sql |= !have_same(is_statement, before, now);
     if (run.is_dropped) return;
     lead_ += run.took;
     for (const auto& effect : run.effects())

@@ -45,6 +45,8 @@ struct Footprint {
   std::vector<Touch> touches;
   std::vector<Influence> influences;
   TimePoint differs_from = TimePoint::max();  ///< when the first run begins that may differ
+  bool changes_pace = false;                  ///< a step has other calls, statements or timers than recorded
+  bool changes_sql = false;
 };
 
 [[nodiscard]] Footprint footprint_of(const SagaRerun& rerun, const contract::Model& model);

@@ -51,11 +51,25 @@ std::multiset<std::string> event_types(const Course& course) {
   return types;
 }
 
+/// A participant of the saga that has no program, and whose timers and clock a play therefore cannot try. May be empty.
+std::string absent_participant(const SagaRerun& rerun, const contract::Model& model,
+                               const std::set<std::string>& present) {
+  for (const auto& event : rerun.saga.event()) {
+    const auto* source = model.find_participant(event.source());
+    if (source != nullptr && !source->external && !present.contains(source->name)) return source->name;
+  }
+  return {};
+}
+
+bool has_ending(const Forecast& forecast) {
+  const auto kind = forecast.prediction.kind;
+  return forecast.may_have_changed && (kind == Prediction::Kind::same_ending || kind == Prediction::Kind::other_ending);
+}
+
 /// The time from which the rerun does not know what the saga would do.
 TimePoint unknown_from(const SagaRerun& rerun, const Forecast& forecast, const Footprint& footprint) {
   if (!forecast.may_have_changed) return TimePoint::max();
-  const auto kind = forecast.prediction.kind;
-  if (!rerun.course || kind == Prediction::Kind::cannot_tell || kind == Prediction::Kind::step_fails)
+  if (!rerun.course || !has_ending(forecast))
     return footprint.differs_from != TimePoint::max() ? footprint.differs_from : start_of(rerun.saga);
   // A saga that still runs where its play ends may yet debit the account of a later one.
   return forecast.prediction.is_unfinished ? end_of_play(rerun.saga) : TimePoint::max();
@@ -142,10 +156,16 @@ void Forecaster::doubt_races(std::vector<SagaRerun>& reruns) const {
 void Forecaster::remember(const SagaRerun& rerun, std::uint64_t revision) {
   static const contract::Model no_contracts;
   const auto* contracts = find_contracts_(rerun.saga);
-  const auto& forecast = forecasts_.emplace_back(forecast_alone(rerun, contracts, participants_));
-  auto& sharing = sharing_.emplace_back(
-      forecast.key, footprint_of(rerun, contracts != nullptr ? contracts->graph().model() : no_contracts));
-  sharing.unknown_from = unknown_from(rerun, forecast, sharing.footprint);
+  const auto& model = contracts != nullptr ? contracts->graph().model() : no_contracts;
+  auto& forecast = forecasts_.emplace_back(forecast_alone(rerun, contracts, participants_));
+  auto footprint = footprint_of(rerun, model);
+  if (const auto absent = absent_participant(rerun, model, participants_);
+      has_ending(forecast) && footprint.changes_pace && !absent.empty())
+    forecast.prediction = {Prediction::Kind::cannot_tell, forecast.prediction.recorded, "",
+                           "its steps now take another time, and " + absent + " was not rerun"};
+  forecast.rests_on_scratch = footprint.changes_sql && std::ranges::any_of(programs_, &Program::has_scratch);
+  const auto from = unknown_from(rerun, forecast, footprint);
+  sharing_.push_back({forecast.key, std::move(footprint), from});
   bases_.push_back({rerun.saga.header().saga_id(), SharedStreams::uses_of(rerun), revision, start_of(rerun.saga)});
 }
 

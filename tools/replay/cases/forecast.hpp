@@ -13,6 +13,7 @@ struct Forecast {
   bool may_have_changed = false;  ///< otherwise only `prediction.recorded` is set
   std::string first_difference;   ///< the step that the others follow from; empty if none is known to differ
   bool is_fully_checked = false;
+  bool rests_on_scratch = false;      ///< its SQL has changed, and has met only the rows of the migrations
   std::optional<Prediction> alone{};  ///< the prediction that only the other sagas have put in doubt
 };
 

@@ -20,6 +20,7 @@ struct Program {
   std::map<std::string, std::string> environment = {};  ///< and its variables
   std::vector<casefile::v1::SuppliedAnswer> answers = {};  ///< to the calls that the recordings lack
   bool only_if_involved = false;  ///< nobody has named it, so a saga without its steps gets no report from it
+  bool has_scratch = false;       ///< it runs SQL on a scratch database
 
   /// `payment=build/dev/bin/shop-payment`. Throws std::runtime_error for something else.
   static Program parse(const std::string& text);

@@ -33,7 +33,7 @@ class SharingDoubts {
       for (const auto& touch : footprint.touches) touches_[touch.subject].push_back({saga, &touch});
       for (const auto& one : footprint.influences)
         influences_[{one.subject, one.on}].emplace(one.earliest, SagaInfluence{saga, one.at});
-      first_unknown_ = std::min(first_unknown_, {sagas[saga].unknown_from, saga});
+      unknown_from_.push_back(sagas[saga].unknown_from);
     }
   }
 
@@ -43,14 +43,18 @@ class SharingDoubts {
       for (const auto& one : touches) doubt_if_influenced(one);
       doubt_first_race(touches);
     }
-    // Aggregates come last, because a resource or a table is the more likely connection.
-    for (const auto& [subject, touches] : touches_ | std::views::reverse) doubt_after_first_unknown(touches);
+    if (sagas_.empty()) return {};
+    // The first unknown saga puts all others in doubt, and the second one the first.
+    const auto first = earliest_unknown();
+    doubt_all_after(first);
+    unknown_from_[first] = TimePoint::max();
+    doubt_all_after(earliest_unknown());
     return std::move(doubts_);
   }
 
  private:
   void doubt(std::size_t saga, TimePoint from, std::string why) {
-    first_unknown_ = std::min(first_unknown_, {from, saga});
+    unknown_from_[saga] = std::min(unknown_from_[saga], from);
     if (doubts_[saga].empty()) doubts_[saga] = std::move(why);
   }
 
@@ -95,15 +99,22 @@ class SharingDoubts {
     }
   }
 
-  void doubt_after_first_unknown(const std::vector<SagaTouch>& touches) {
-    const auto [from, unknown] = first_unknown_;
-    const bool has_one_user =
-        std::ranges::all_of(touches, [&](const auto& one) { return one.saga == touches[0].saga; });
-    for (const auto& [saga, touch] : touches) {
-      const bool is_independent = touch->use == Use::give || (touch->use == Use::own_aggregate && has_one_user);
-      if (is_independent || touch->latest < from || saga == unknown || !doubts_[saga].empty()) continue;
-      doubts_[saga] =
-          "it uses " + touch->name() + " after the course of saga " + sagas_[unknown].key + " has become unknown";
+  [[nodiscard]] std::size_t earliest_unknown() const {
+    return static_cast<std::size_t>(std::ranges::min_element(unknown_from_) - unknown_from_.begin());
+  }
+
+  void doubt_all_after(std::size_t unknown) {
+    const auto from = unknown_from_[unknown];
+    // Aggregates come last, because a resource or a table is the more likely connection.
+    for (const auto& touches : touches_ | std::views::values | std::views::reverse) {
+      const auto is_of_first_user = [&](const SagaTouch& one) { return one.saga == touches.front().saga; };
+      const bool has_one_user = std::ranges::all_of(touches, is_of_first_user);
+      for (const auto& [saga, touch] : touches) {
+        const bool is_independent = touch->use == Use::give || (touch->use == Use::own_aggregate && has_one_user);
+        if (is_independent || touch->latest < from || saga == unknown) continue;
+        doubt(saga, std::max(from, touch->earliest),
+              "it uses " + touch->name() + " after the course of saga " + sagas_[unknown].key + " has become unknown");
+      }
     }
   }
 
@@ -111,7 +122,7 @@ class SharingDoubts {
   std::vector<std::string> doubts_;
   std::map<std::string_view, std::vector<SagaTouch>> touches_;  ///< by subject
   std::map<std::pair<std::string_view, Use>, std::multimap<TimePoint, SagaInfluence>> influences_;
-  std::pair<TimePoint, std::size_t> first_unknown_{TimePoint::max(), 0};  ///< the time, and the saga
+  std::vector<TimePoint> unknown_from_;  ///< by saga
 };
 
 }  // namespace
