@@ -118,8 +118,12 @@ std::vector<v1::Saga> saga_options(const ServiceDescriptor& service) {
   for (const auto& saga : sagas_in(file)) {
     const auto* starter = file.service(0);
     for (int i = 0; i < file.message_type_count(); ++i) {
-      const auto senders = emitters(*file.message_type(i));
-      const auto event = event_option(*file.message_type(i));
+      const auto& message = *file.message_type(i);
+      const bool may_start = std::ranges::contains(saga.started_by(), message.name()) ||
+                             !message.options().GetExtension(v1::event).role().empty();
+      if (!may_start) continue;  // finding a message's emitters takes a pass over all services
+      const auto senders = emitters(message);
+      const auto event = event_option(message);
       for (const auto& role : event.role())
         if (!senders.empty() && role.saga() == saga.name() && role.role() == v1::SagaRole::START)
           starter = senders.front();

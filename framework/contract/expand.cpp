@@ -197,12 +197,16 @@ class Expander {
       move_comments(whole, FileDescriptorProto::kEnumTypeFieldNumber, i, home, home.enum_type_size());
       *home.add_enum_type() = whole.enum_type(i);
     }
+    std::map<std::string, std::vector<std::string>> events;  // by their context
     for (int i = 0; i < file.message_type_count(); ++i) {
       const auto& message = *file.message_type(i);
       auto& home = piece(file, whole, homes_.at(std::string(message.full_name())));
       move_comments(whole, FileDescriptorProto::kMessageTypeFieldNumber, i, home, home.message_type_size());
       write_defaults(message, *home.add_message_type() = whole.message_type(i));
-      if (is_event(message)) *home.mutable_options()->MutableExtension(v1::stream) = stream_option(message);
+      if (is_event(message)) {
+        const auto& stream = *home.mutable_options()->MutableExtension(v1::stream) = stream_option(message);
+        events[stream.context()].emplace_back(message.full_name());
+      }
       import(home, used_types(message));
     }
     for (int i = 0; i < file.service_count(); ++i) {
@@ -212,9 +216,7 @@ class Expander {
       write_defaults(*file.service(i), home);
       import(home, used_types(*file.service(i)));
       // The events file can also hold events that no step emits any more.
-      for (int m = 0; m < file.message_type_count(); ++m)
-        if (stream_option(*file.message_type(m)).context() == participant_option(*file.service(i)).name())
-          import(home, {std::string(file.message_type(m)->full_name())});
+      for (const auto& event : events[participant_option(*file.service(i)).name()]) import(home, {event});
     }
   }
 
