@@ -31,7 +31,18 @@ struct CaseExportOptions {
   std::filesystem::path output;
 };
 
-void finish(Case& one, const CaseExportOptions& options, const checker::Contracts& contracts) {
+/// By the names of their files. Most sagas of one export have the same.
+using Pools = std::map<std::vector<std::string>, std::unique_ptr<google::protobuf::DescriptorPool>>;
+
+const google::protobuf::DescriptorPool& pool_for(const Case& one, Pools& pools) {
+  std::vector<std::string> names;
+  for (const auto& file : one.header().descriptors().file()) names.push_back(file.name());
+  auto& pool = pools[names];
+  if (!pool) pool = cases::pool_of(one);
+  return *pool;
+}
+
+void finish(Case& one, const CaseExportOptions& options, const checker::Contracts& contracts, Pools& pools) {
   auto& header = *one.mutable_header();
   header.set_exported_by("quadrille " QUADRILLE_VERSION);
   header.set_source(options.source.text());
@@ -39,12 +50,13 @@ void finish(Case& one, const CaseExportOptions& options, const checker::Contract
   if (options.with_personal_data)
     header.set_personal_data(casefile::v1::KEPT);
   else
-    cases::redact(one, *cases::pool_of(one));
+    cases::redact(one, pool_for(one, pools));
 }
 
 int export_all(const CaseExportOptions& options, const checker::Contracts& contracts) {
   OutputFile output(options.output, inputs(options.source, options.contracts), Readers::owner);
   std::size_t count = 0;
+  Pools pools;
   std::optional<terminal::Progress> progress;
   std::optional<Case> last;  // whether more come is known when the next one does
   const auto write_last = [&](bool more) {
@@ -55,7 +67,7 @@ int export_all(const CaseExportOptions& options, const checker::Contracts& contr
   cases::collect_all(options.source, options.began, [&](cases::SagaWithPast collected, std::uint64_t sagas) {
     auto one = cases::whole_case(std::move(collected));
     if (!progress) progress.emplace("sagas", sagas);
-    finish(one, options, contracts);
+    finish(one, options, contracts, pools);
     write_last(true);
     last = std::move(one);
     progress->at(++count);
@@ -76,7 +88,8 @@ int export_one(const CaseExportOptions& options, const checker::Contracts& contr
     return 1;
   }
   if (options.with_personal_data) finder.add_states(one, contracts.reading().model);
-  finish(one, options, contracts);
+  Pools pools;
+  finish(one, options, contracts, pools);
   auto name = options.saga + ".case";
   std::ranges::replace(name, '/', '_');  // the id is whatever participants have said, and no path
   const auto file = options.output.empty() ? std::filesystem::path(name) : options.output;
@@ -171,7 +184,8 @@ std::vector<Case> cases_of(const std::string& reference, traffic::Source source,
   auto& one = all.emplace_back(cases::collect(finder, resolve_saga(finder, reference)));
   if (one.event().empty())
     throw std::runtime_error("'" + reference + "' is no case file, and no saga in " + source.text() + " has that key or id");
-  finish(one, {.source = source, .with_personal_data = !redacts}, contracts_for({}, source));
+  Pools pools;
+  finish(one, {.source = source, .with_personal_data = !redacts}, contracts_for({}, source), pools);
   return all;
 }
 
