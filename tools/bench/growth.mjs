@@ -1,9 +1,12 @@
-// How the processor time and the memory of the tools grow when their input is ten times as large.
-// usage: [BIN=FOLDER] [SIZE=1] node tools/bench/growth.mjs [what-if] [debug] [check] [outline]
-// BIN needs quadrille and bench-growth. SIZE scales both inputs. A figure includes the programs that the command starts.
+// The time and the memory of the tool's commands, on a small input and on one that is ten times as large.
+// usage: [BIN=FOLDER] [SIZE=1] node tools/bench/growth.mjs [contracts] [recordings] [reruns]
+// BIN needs quadrille, quadrille-tracker and bench-growth. SIZE scales both inputs. The processor time includes the
+// programs that a command starts, but not the servers.
 import {spawnSync} from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
+import {setTimeout as sleep} from 'node:timers/promises';
+
 import {benchmark, programs, saga, start, subscribe} from './saga_client.mjs';
 
 const participants = ['carts', 'pricing', 'accounts'];
@@ -15,30 +18,41 @@ const folder = fs.mkdtempSync(`${os.tmpdir()}/quadrille-growth-`);
 const isWanted = (name) => process.argv.length === 2 || process.argv.includes(name);
 
 /**
- * Runs `quadrille`, and returns its processor time in seconds and its peak memory in MB.
+ * Runs `quadrille`, and returns its elapsed time and its processor time in seconds, and its peak memory in MB.
  * @param {string[]} command
  * @returns {number[]}
  */
 function cost(command) {
-  const usage = `import resource as r, subprocess as s, sys
+  const usage = `import resource as r, subprocess as s, sys, time
+began, before = time.monotonic(), r.getrusage(r.RUSAGE_CHILDREN)
 if s.run(sys.argv[1:], stdout=s.DEVNULL).returncode not in (0, 1): sys.exit(2)  # 1 is a finding
 used = r.getrusage(r.RUSAGE_CHILDREN)
-print(used.ru_utime + used.ru_stime, used.ru_maxrss / 1024)`;
+print(time.monotonic() - began, sum(used[:2]) - sum(before[:2]), used.ru_maxrss / 1024)`;
   const run = spawnSync('python3', ['-c', usage, `${programs}/quadrille`, ...command], {encoding: 'utf8'});
   if (run.status !== 0) throw new Error(`quadrille ${command.join(' ')} has failed: ${run.stderr}`);
   return run.stdout.split(' ').map(Number);
 }
 
 /**
- * @param {string} name
+ * @param {string} what the size counts
  * @param {number} size of the small input
- * @param {(size: number) => Promise<string[]>} prepare makes an input, and returns the command that reads it
+ * @param {(size: number) => Promise<Record<string, string[]>>} prepare makes an input, and returns the commands that
+ *     read it
  */
-async function compare(name, size, prepare) {
+async function compare(what, size, prepare) {
   const sizes = [size, 10 * size].map((one) => Math.round(scale * one));
-  const [small, large] = [cost(await prepare(sizes[0])), cost(await prepare(sizes[1]))];
-  console.log(`${name}, ${sizes.join(' and ')}: ${small[0].toFixed(2)} and ${large[0].toFixed(2)} s,`,
-      `${(large[0] / small[0]).toFixed(1)} times; ${small[1].toFixed(0)} and ${large[1].toFixed(0)} MB`);
+  /** @param {number} one */
+  const costs = async (one) =>
+      new Map(Object.entries(await prepare(one)).map(([name, command]) => [name, cost(command)]));
+  const [small, large] = [await costs(sizes[0]), await costs(sizes[1])];
+  console.log(`${sizes.join(' and ')} ${what}:`);
+  for (const [name, before] of small) {
+    const after = large.get(name) ?? [];
+    /** @type {(column: number, digits: number) => string} */
+    const both = (column, digits) => `${before[column].toFixed(digits)} and ${after[column].toFixed(digits)}`;
+    console.log(`  ${name.padEnd(28)} ${both(0, 2)} s; processor ${both(1, 2)} s, ${
+        (after[1] / before[1]).toFixed(1)} times; ${both(2, 0)} MB`);
+  }
 }
 
 /**
@@ -65,39 +79,80 @@ function writeChain(steps) {
   return contracts;
 }
 
-async function compareReruns() {
+/** @param {number} steps */
+async function onContracts(steps) {
+  const contracts = writeChain(steps);
+  return {
+    'check': ['check', contracts],
+    'graph, outline': ['graph', contracts],
+    'graph, report': ['graph', contracts, '-o', `${folder}/report.html`],
+    'expand': ['expand', contracts],
+    'diff': ['diff', contracts, contracts],
+    'export, AsyncAPI': ['export', contracts, '--format=asyncapi', '--of=s1'],
+  };
+}
+
+/** Starts the participants, tells the commands where they are, and returns a function that records sagas. */
+async function startShop() {
   const output = await start(['quadrille', 'dev', 'run', ...participants.map((name) => `--service=${name}=${program}`)], /Ctrl-C/);
   const [natsUrl, natsPort] = /nats:\/\/[\d.]+:(\d+)/.exec(output) ?? [];
   const port = Number(/:(\d+)\s+\(carts\)/.exec(output)?.[1]);
-  const source = `--nats-url=${natsUrl}`;
+  process.env.QUADRILLE_NATS_URL = natsUrl;
+  process.env.QUADRILLE_TRACKER = /(http:\S+).*\btracker\b/.exec(output)?.[1];
   subscribe(Number(natsPort), 'evt.*.carts.*.CartPaid');
-  /** @type {(account: string, items: number) => Promise<string>} */
-  const pay = async (account, items) => {
+  /**
+   * Pays carts, and returns the id of one.
+   * @type {(carts: number, items: number, account?: string) => Promise<string>}
+   */
+  return async (carts, items, account) => {
     let cart = '';
-    await saga(port, '/open', (key) => ({cart_id: cart = key, account, items}));
+    await Promise.all(Array.from({length: 16}, async () => {
+      while (carts-- > 0) await saga(port, '/open', (key) => ({cart_id: cart = key, account: account ?? key, items}));
+    }));
+    await sleep(3000);  // the tracker gathers events under load
     return cart;
   };
-  if (isWanted('debug'))
-    await compare('debug, items of a fan-out', 50, async (items) => ['debug', await pay('large', items), source, '--program', program]);
-  if (!isWanted('what-if')) return;
-  let accounts = 0;
+}
+
+async function compareRecordings() {
+  const pay = await startShop();
+  const whatIf = ['case', 'what-if', ...participants.map((name) => `--participant=${name}=${program}`)];
+  let recorded = 0;
+  if (isWanted('recordings'))
+    await compare('sagas in the stream', 500, async (sagas) => {
+      const cart = await pay(sagas - recorded, 1);
+      recorded = sagas;
+      const archive = `${folder}/${sagas}.qarc`;
+      return {
+        'status': ['status'],
+        'saga list': ['saga', 'list'],
+        'saga list, CSV': ['saga', 'list', '--format=csv'],
+        'saga show': ['saga', 'show', cart],
+        'where': ['where', cart],
+        'replay': ['replay', cart],
+        'debug': ['debug', cart, '--program', program],
+        'conform': ['conform', 'tools/bench/growth'],
+        'archive create': ['archive', 'create', archive],
+        'archive verify': ['archive', 'verify', archive],
+        'case export --all': ['case', 'export', '--all', '--output', `${folder}/${sagas}.case`],
+        'case what-if': whatIf,
+      };
+    });
+  if (!isWanted('reruns')) return;
+  await compare(
+      'items of a fan-out', 50, async (items) => ({debug: ['debug', await pay(1, items), '--program', program]}));
   /** @param {number} carts */
   const rerunOneAccount = async (carts) => {
     const from = new Date().toISOString();
-    const account = `busy ${++accounts}`;
-    let left = carts;
-    await Promise.all(Array.from({length: 16}, async () => {
-      while (left-- > 0) await pay(account, 1);
-    }));
-    return ['case', 'what-if', source, '--from', from, ...participants.map((name) => `--participant=${name}=${program}`)];
+    await pay(carts, 1, from);
+    return {'case what-if': [...whatIf, '--from', from]};
   };
-  await compare('what-if, carts of one account', 100, rerunOneAccount);
+  await compare('sagas of one account', 100, rerunOneAccount);
   process.env.GROWTH_FEE = '1';
-  await compare('what-if, the same after a change to the first cart', 100, rerunOneAccount);
+  await compare('sagas of one account, of which the first changes', 100, rerunOneAccount);
 }
 
 await benchmark(async () => {
-  if (isWanted('check')) await compare('check, steps of a saga', 30, async (steps) => ['check', writeChain(steps)]);
-  if (isWanted('outline')) await compare('outline, steps of a saga', 30, async (steps) => ['graph', writeChain(steps)]);
-  if (isWanted('debug') || isWanted('what-if')) await compareReruns();
+  if (isWanted('contracts')) await compare('steps of a saga', 30, onContracts);
+  if (isWanted('recordings') || isWanted('reruns')) await compareRecordings();
 }).finally(() => fs.rmSync(folder, {recursive: true}));
