@@ -27,24 +27,26 @@ bool is_wrapper(const Descriptor& message) {
   return message.field_count() > 0 && !message.options().HasExtension(v1::event);
 }
 
+bool has_field_of_type(const Descriptor& outer, const Descriptor& type) {
+  for (int i = 0; i < outer.field_count(); ++i)
+    if (outer.field(i)->message_type() == &type) return true;
+  return false;
+}
+
 bool service_emits(const ServiceDescriptor& service, const Descriptor& message) {
   for (int m = 0; m < service.method_count(); ++m) {
     const auto& method = *service.method(m);
-    if (orchestrates(service) && method.name() != time_out_step) continue;  // the other outputs are replies
     const auto& output = *method.output_type();
-    if (!is_wrapper(output)) {
-      if (&output == &message) return true;
-      continue;
-    }
-    for (int i = 0; i < output.field_count(); ++i)
-      if (output.field(i)->message_type() == &message) return true;
+    const bool returns_it =
+        &output == &message ? !is_wrapper(output) : has_field_of_type(output, message) && is_wrapper(output);
+    // An orchestrator's other outputs are replies.
+    if (returns_it && (!orchestrates(service) || method.name() == time_out_step)) return true;
   }
   return false;
 }
 
 bool has_retired(const ServiceDescriptor& service, const Descriptor& message) {
-  const auto& retired = service.options().GetExtension(v1::service_stream).retired();
-  return std::find(retired.begin(), retired.end(), std::string(message.name())) != retired.end();
+  return std::ranges::contains(service.options().GetExtension(v1::service_stream).retired(), message.name());
 }
 
 const MethodDescriptor* rpc_taking(const ServiceDescriptor& service, const Descriptor& message) {
