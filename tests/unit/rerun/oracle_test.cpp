@@ -186,6 +186,12 @@ class Oracle {
   std::vector<std::string> reports_;  ///< of each saga, for a failure's message
 };
 
+TEST(Forecast, NamesAStepThatStaysParkedAfterItsSagaIsCancelled) {
+  Oracle oracle(sale::shop);
+  oracle.check(7254);
+  EXPECT_GT(oracle.counts[Kind::step_fails], 0);
+}
+
 /// QUADRILLE_DESIGNS=N tries more seeds.
 TEST(Forecast, IsNeverWrongAndMostlyDecided) {
   const char* wanted = std::getenv("QUADRILLE_DESIGNS");  // NOLINT(concurrency-mt-unsafe)

@@ -102,7 +102,9 @@ class EndingPredictor {
 
     const auto now = saga_ending(rerun_.course->saga, contracts_);
     const auto failing = std::ranges::find_if(runs_, &ReportedRun::holds_saga_up);
-    if (!now.is_over && failing != runs_.end()) return failing->as_failure(before.name);
+    // A parked step keeps its saga STUCK even after a timeout has cancelled that, unless something has superseded it.
+    const bool stays_parked = failing != runs_.end() && failing->was_stuck && !before.is_over;
+    if (stays_parked || (!now.is_over && failing != runs_.end())) return failing->as_failure(before.name);
     Prediction prediction{now.name == before.name ? Kind::same_ending : Kind::other_ending, before.name, now.name, ""};
     prediction.is_unfinished = !now.is_over;
     return prediction;
