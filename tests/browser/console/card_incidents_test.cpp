@@ -339,10 +339,11 @@ TEST_F(CardIncident, ACustomersOrdersAreFoundExportedAndCancelled) {
   EXPECT_THAT(command(by_field).output, HasSubstr("\n4 skipped\n"));
   await_state("c-1", "RUNNING");
 
-  EXPECT_EQ(get("/api/actions")["actions"].size(), 3U);
+  ASSERT_TRUE(embedded::await([&] { return get("/api/actions")["actions"].size() == 3; }, patience, pause));
+  // The spaces keep a key apart from the hexadecimal groups of a saga's id.
   EXPECT_THAT(
       command({"saga", "actions", "--by", "42", "--format", "table"}).output,
-      AllOf(testing::ContainsRegex("42 +unverified +cancel +Expire +b-1 .* a stolen card"), Not(HasSubstr("b-2"))));
+      AllOf(testing::ContainsRegex("42 +unverified +cancel +Expire +b-1 .* a stolen card"), Not(HasSubstr(" b-2 "))));
   browser_.go("#/actions?who=42");
   user_.sees("main tbody", "42 unverifiedcancelb-1a stolen card");
 }

@@ -174,7 +174,8 @@ TEST_F(Lists, FailureWritesNothingAndShowsItsCauseOnlyInTheLog) {
   stop();
   EXPECT_THAT(::testing::internal::GetCapturedStderr(),
               ::testing::AllOf(HasSubstr("read-only transaction"), HasSubstr("does not fit stall.OrderRow"),
-                               HasSubstr("(personal)"), HasSubstr("permission denied"), Not(HasSubstr("ada"))));
+                               HasSubstr("(personal)"), HasSubstr("permission denied"),
+                               Not(::testing::ContainsRegex("[^0-9a-f]ada[^0-9a-f]"))));  // not within a trace id
   EXPECT_EQ(as_owner("SELECT count(*) FROM orders"), "121");
 }
 
