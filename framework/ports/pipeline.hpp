@@ -22,6 +22,9 @@ class Pipeline {
                              const std::map<std::string, KeyLocks::Attempt>& attempts) = 0;
   /// Transaction::send_deferred(), assuming no fault. Returns false, and sends nothing, if the answers are needed.
   [[nodiscard]] virtual bool assume_sent(std::span<const DeferredStatement* const> statements) = 0;
+  /// Sets this savepoint with the first statement of the next step. That step's undo returns to it. From now on,
+  /// statements have the short time limit of Transaction::send_deferred().
+  virtual void assume_savepoint(std::string name) = 0;
 };
 
 }  // namespace quadrille

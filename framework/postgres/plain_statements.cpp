@@ -79,7 +79,7 @@ SqlEffects PlainStatements::inspect(std::string_view statement, bool may_connect
   bodies.push_back(&shape);
   effects.is_contained =
       (shape.returns_rows || !shape.writes.empty()) && std::ranges::all_of(bodies, [&](const auto* text) {
-        return !text->may_change_session && lacks(*text, Reason::writes);
+        return !text->may_change_session && !text->names.contains("notify") && lacks(*text, Reason::writes);
       });
   effects.is_plain = writes ? lacks(shape, Reason::trigger) || (effects.is_contained && has_harmless_bodies)
                             : shape.kind == SqlShape::Kind::query && lacks(shape, Reason::queries);

@@ -125,6 +125,7 @@ class PostgresTransaction final : public Transaction, public Pipeline {
   [[nodiscard]] bool assume_sent(std::span<const DeferredStatement* const> statements) override {
     return postgres::assume_sent(session_, statements);
   }
+  void assume_savepoint(std::string name) override { step_sql_.assume_savepoint(std::move(name)); }
   void limit_lock_waits(std::chrono::milliseconds longest) override { session_.limit_lock_waits(longest); }
   void check() override {
     as_fault_of_step([this] {

@@ -1,17 +1,17 @@
 #include "postgres/step_sql.hpp"
 
 #include "core/sql_tokens.hpp"
-#include "quadrille/step.hpp"
+#include "quadrille/sql.hpp"
 
 #include <utility>
 
 namespace quadrille::postgres {
 namespace {
 
-constexpr Statement mark_step{"set the step's savepoint", "SAVEPOINT quadrille_sql"};
 constexpr Statement keep_step{"release the step's savepoint", "RELEASE quadrille_sql"};
 constexpr Statement mark_statement{"set a savepoint", "SAVEPOINT quadrille_statement"};
 constexpr Statement keep_statement{"release a savepoint", "RELEASE quadrille_statement"};
+constexpr Statement limit_statements{"limit the time of statements", "SET LOCAL statement_timeout = '500ms'"};
 // A view can hide a row lock, and a stable function can call one that writes. Both assign a transaction id.
 constexpr Statement check_only_read{"check that a query has only read", "SELECT txid_current_if_assigned() IS NULL"};
 
@@ -70,7 +70,7 @@ Rows StepSql::run_recoverably(Command command, bool any_rejection) {
   if (is_first) begins_transaction_ = session_.is_unused() && !SqlTokens(command.text, 1)[0].is("set");
   try {
     if (is_first && begins_transaction_) return session_.run(std::move(command));
-    if (is_first) return std::move(session_.run_all({{.statement = &mark_step}, std::move(command)})[1]);
+    if (is_first) return std::move(session_.run_all({{.text = "SAVEPOINT " + savepoint_}, std::move(command)})[1]);
     return std::move(
         session_.run_all({{.statement = &mark_statement}, std::move(command), {.statement = &keep_statement}})[1]);
   } catch (const Error& error) {
@@ -88,7 +88,7 @@ Rows StepSql::run_recoverably(Command command, bool any_rejection) {
 
 void StepSql::roll_back_step() {
   if (begins_transaction_) return session_.start_over();
-  session_.run({.text = std::string(detail::undo_sql_statement), .of_step = true});
+  session_.run({.text = "ROLLBACK TO " + savepoint_, .of_step = true});
 }
 
 void StepSql::control(SqlControl kind, std::string_view statement) {
@@ -101,7 +101,7 @@ void StepSql::control(SqlControl kind, std::string_view statement) {
   const auto send = [this](std::string_view text) { session_.run({.text = std::string(text), .of_step = true}); };
   if (!std::exchange(has_first_savepoint_, true)) {
     begins_transaction_ = false;
-    session_.run(mark_step);
+    session_.run({.text = "SAVEPOINT " + savepoint_});
   }
   const bool undoes = kind == SqlControl::rollback || kind == SqlControl::rollback_to;
   if (!undoes && (has_begun_ || kind == SqlControl::release)) require_intact_block();
@@ -130,6 +130,11 @@ bool StepSql::undo() {
   roll_back_step();
   has_begun_ = has_failed_block_ = false;
   return true;
+}
+
+void StepSql::assume_savepoint(std::string name) {
+  savepoint_ = std::move(name);
+  if (!std::exchange(has_short_limit_, true)) session_.later(limit_statements, {});
 }
 
 void StepSql::end(Session::StepEnd how) {

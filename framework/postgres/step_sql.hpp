@@ -24,6 +24,8 @@ class StepSql {
   [[nodiscard]] bool has_statements() const { return has_first_savepoint_; }
   /// The step's savepoints are gone, although it has not ended.
   void forget() { has_first_savepoint_ = has_begun_ = has_failed_block_ = false; }
+  /// See Pipeline::assume_savepoint().
+  void assume_savepoint(std::string name);
   /// See Transaction::end_step_sql() and end_step_sql_last().
   void end(Session::StepEnd how);
 
@@ -35,6 +37,8 @@ class StepSql {
   void control(SqlControl kind, std::string_view statement);
 
   Session& session_;
+  std::string savepoint_ = "quadrille_sql";
+  bool has_short_limit_ = false;
   bool has_first_savepoint_ = false;
   bool begins_transaction_ = false;  ///< so a rollback replaces the first savepoint
   bool has_begun_ = false;           ///< the step has sent BEGIN

@@ -76,6 +76,7 @@ quadrille_library(runtime
     engine/step_run.cpp
     engine/step_session.cpp
     engine/step_transaction.cpp
+    engine/transaction_loans.cpp
     engine/uncounted_runs.cpp
     exports/exporter.cpp
     exports/exports.cpp

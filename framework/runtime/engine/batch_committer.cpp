@@ -25,8 +25,8 @@ bool BatchCommitter::commit(std::span<const JobPtr> jobs, std::shared_ptr<StepSe
   std::ranges::copy_if(jobs, std::back_inserter(callers), has_decided_after_a_call);
 
   const auto began = context_.clock.steady();
-  auto result = own ? in_own_transaction(jobs.front(), *own, workers)
-                    : in_shared_transaction({jobs.begin(), jobs.end()}, workers);
+  auto result =
+      own ? in_own_transaction(jobs, *own, workers) : in_shared_transaction({jobs.begin(), jobs.end()}, workers);
   assumptions_.note_batch(began, context_.clock.steady());
   own.reset();  // frees its share of the connections
 
@@ -66,17 +66,19 @@ BatchCommitter::Result BatchCommitter::in_shared_transaction(std::vector<JobPtr>
   }
 }
 
-BatchCommitter::Result BatchCommitter::in_own_transaction(const JobPtr& job, StepSession::OwnTransaction& own,
+BatchCommitter::Result BatchCommitter::in_own_transaction(std::span<const JobPtr> authors,
+                                                          StepSession::OwnTransaction& own,
                                                           const StepTransaction::Workers& workers) {
-  std::vector jobs{job};
+  std::vector jobs(std::from_range, authors);
   StepTransaction batch(environment_, jobs, &own);
   Result result;
   try {
     const auto transaction = std::move(own.transaction);
     auto& locks = transaction->key_locks();
     // A stored copy of the job's message has to be read after all.
-    const auto opening = own.is_optimistic && !job->has_copy
-                             ? std::make_unique<OptimisticCommit>(locks, *job, context_.leases.owner())
+    const bool has_copy = std::ranges::any_of(authors, [](const JobPtr& job) { return job->has_copy.load(); });
+    const auto opening = own.is_optimistic && !has_copy
+                             ? std::make_unique<OptimisticCommit>(locks, authors, context_.leases.owner())
                              : std::make_unique<BatchOpening>(locks);
     result = batch.run(*transaction, *opening, workers, nullptr);
   } catch (const VersionConflict&) {
@@ -84,8 +86,11 @@ BatchCommitter::Result BatchCommitter::in_own_transaction(const JobPtr& job, Ste
   } catch (const std::exception&) {
     if (!own.is_optimistic) note_error(jobs, batch);  // the next run checks what this one has assumed
   }
-  // The step's SQL is rolled back, so its decision cannot commit later.
-  if (!result.committed && job->result.decision() != nullptr) job->run_again(Rerun::commit_failed);
+  if (result.committed) return result;
+  if (authors.size() > 1) environment_.loans.note_failed_commit();
+  // The steps' SQL is rolled back, so their decisions cannot commit later.
+  for (const auto& job : authors)
+    if (job->result.decision() != nullptr) job->run_again(Rerun::commit_failed);
   return result;
 }
 

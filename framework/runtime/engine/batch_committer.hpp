@@ -16,7 +16,7 @@ class BatchCommitter {
   BatchCommitter(const EngineContext& context, StepEnvironment& environment, ErrorListener on_error)
       : context_(context), environment_(environment), on_error_(std::move(on_error)) {}
 
-  /// `own` is the transaction of the only job, or null. Returns whether a transaction has committed.
+  /// `own` has the SQL of all the jobs, or is null. Returns whether a transaction has committed.
   bool commit(std::span<const JobPtr> jobs, std::shared_ptr<StepSession::OwnTransaction> own,
               const StepTransaction::Workers& workers);
   /// Stores the answers to the calls of jobs that run again. Without a failed attempt, nothing else records them before
@@ -27,7 +27,7 @@ class BatchCommitter {
   using Result = StepTransaction::Result;
 
   [[nodiscard]] Result in_shared_transaction(std::vector<JobPtr> jobs, const StepTransaction::Workers& workers);
-  [[nodiscard]] Result in_own_transaction(const JobPtr& job, StepSession::OwnTransaction& own,
+  [[nodiscard]] Result in_own_transaction(std::span<const JobPtr> authors, StepSession::OwnTransaction& own,
                                           const StepTransaction::Workers& workers);
   void note_version_conflict(std::span<const JobPtr> jobs) const;
   /// Called while the transaction's exception is handled.

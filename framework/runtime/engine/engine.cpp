@@ -436,6 +436,7 @@ void Engine::learn_from_run(const Job& job, const StepSession::Result& result, s
   // A run that has ended early says nothing about the time that its step needs, unless it has made a call.
   if (job.result.decision() != nullptr || result.has_called)
     profiles_.observe(job, duration - result.database_time, result.has_called);
+  if (result.suits_loans && settings_.drive == Drive::threads) profiles_.note_suits_loans(job, *result.suits_loans);
   if (result.own) {
     const auto step = job.step_name();
     const auto* reason = result.own_reason;
@@ -457,13 +458,37 @@ void Engine::learn_from_run(const Job& job, const StepSession::Result& result, s
 
 void Engine::settle_chain(std::vector<JobPtr> jobs, const JobPtr& last,
                           std::shared_ptr<StepSession::OwnTransaction> own) {
-  committer_.store_answers(std::span(&last, 1));
   if (own) {
     std::erase(jobs, last);
     last->enter(Stage::committing);
-    transact(std::span(&last, 1), std::move(own));
+    commit_own(last, std::move(own));
+  } else {
+    committer_.store_answers(std::span(&last, 1));
   }
   settle(jobs);
+}
+
+void Engine::commit_own(const JobPtr& job, std::shared_ptr<StepSession::OwnTransaction> own) {
+  std::vector jobs{job};
+  if (own->loan) {
+    if (own->loan->give_back(job)) return;
+  } else if (lend(*own, jobs)) {
+    transact(jobs, std::move(own));
+    return;
+  }
+  own.reset();  // their SQL is rolled back
+  for (const auto& one : jobs) one->run_again(Rerun::loan_ended);
+  committer_.store_answers(jobs);
+  settle(jobs);
+}
+
+bool Engine::lend(StepSession::OwnTransaction& own, std::vector<JobPtr>& jobs) try {
+  if (!own.may_be_lent || own.transaction->pipeline() == nullptr) return true;
+  own.has_open_step = false;
+  environment_.loans.lend(*own.transaction, own.begun_at, jobs);
+  return true;
+} catch (const Error&) {
+  return false;
 }
 
 // The watchdog

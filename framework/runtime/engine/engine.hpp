@@ -119,6 +119,10 @@ class Engine {
   void learn_from_run(const Job& job, const StepSession::Result& result, std::chrono::nanoseconds duration);
   /// Follows the last run of a chain that no transaction waits for. `last` is the job of that run.
   void settle_chain(std::vector<JobPtr> jobs, const JobPtr& last, std::shared_ptr<StepSession::OwnTransaction> own);
+  /// Commits the job with those that borrow its transaction, or leaves it to its lender.
+  void commit_own(const JobPtr& job, std::shared_ptr<StepSession::OwnTransaction> own);
+  /// Adds the borrowers' jobs. False if the transaction has failed meanwhile.
+  [[nodiscard]] bool lend(StepSession::OwnTransaction& own, std::vector<JobPtr>& jobs);
 
   // The watchdog's thread. All but the first are called with the mutex held.
   void watch(const std::stop_token& stopping);

@@ -21,15 +21,17 @@ bool OptimisticCommit::is_possible(const Job& job) {
 
 KeyLocks::State OptimisticCommit::lock(std::span<const std::string> /*keys*/) {
   KeyLocks::State state;
-  state.attempts = attempts_of(job_, owner_);
+  for (const auto& job : jobs_) state.attempts.merge(attempts_of(*job, owner_));
   return state;
 }
 
 BatchStart OptimisticCommit::read(Transaction& /*transaction*/, const BatchStart::Question& question) {
   BatchStart start{.leases_held = true};  // the attempt fences the job instead
   start.claimed.assign(question.keys.size(), true);
-  if (job_.optimistic_versions) start.applied = *job_.optimistic_versions;
-  start.calls = job_.calls.records;
+  for (const auto& job : jobs_) {
+    if (job->optimistic_versions) start.applied.insert_range(*job->optimistic_versions);
+    start.calls.append_range(job->calls.records);
+  }
   return start;
 }
 

@@ -14,9 +14,9 @@ class OptimisticCommit final : public BatchOpening {
   static void note_load(Job& job, const JobRows& rows);
   [[nodiscard]] static bool is_possible(const Job& job);
 
-  /// `owner` is that of the job's attempt.
-  OptimisticCommit(KeyLocks& locks, const Job& job, std::string owner)
-      : BatchOpening(locks), job_(job), owner_(std::move(owner)) {}
+  /// `owner` is that of the jobs' attempts.
+  OptimisticCommit(KeyLocks& locks, std::span<const JobPtr> jobs, std::string owner)
+      : BatchOpening(locks), jobs_(jobs), owner_(std::move(owner)) {}
 
   [[nodiscard]] KeyLocks::State lock(std::span<const std::string> keys) override;
   [[nodiscard]] BatchStart read(Transaction& transaction, const BatchStart::Question& question) override;
@@ -24,7 +24,7 @@ class OptimisticCommit final : public BatchOpening {
   [[nodiscard]] bool has_read_rows() const override { return false; }
 
  private:
-  const Job& job_;
+  const std::span<const JobPtr> jobs_;
   const std::string owner_;
 };
 

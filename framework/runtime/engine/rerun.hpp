@@ -23,6 +23,7 @@ enum class Rerun : std::uint8_t {
   wrong_prediction,
   busy,
   commit_failed,
+  loan_ended,  ///< see TransactionLoans
 };
 
 struct RerunRule {
@@ -31,14 +32,15 @@ struct RerunRule {
 };
 
 [[nodiscard]] inline RerunRule rule_of(Rerun reason) {
-  constexpr std::array<RerunRule, 8> rules{{{"call", Mode::attempt},
+  constexpr std::array<RerunRule, 9> rules{{{"call", Mode::attempt},
                                             {"own_transaction", Mode::attempt},
                                             {"chain", Mode::leading},
                                             {"outdated", Mode::following},
                                             {"rows_changed", Mode::attempt},
                                             {"wrong_prediction", Mode::direct},
                                             {"busy", Mode::direct},
-                                            {"commit_failed", Mode::direct}}};
+                                            {"commit_failed", Mode::direct},
+                                            {"loan_ended", Mode::direct}}};
   return rules.at(static_cast<std::size_t>(reason));
 }
 

@@ -5,6 +5,7 @@
 #include "runtime/engine/backlog_mark.hpp"
 #include "runtime/engine/batch_resources.hpp"
 #include "runtime/engine/key_guard.hpp"
+#include "runtime/engine/transaction_loans.hpp"
 #include "runtime/engine/uncounted_runs.hpp"
 #include "runtime/fencing/lease_keeper.hpp"
 #include "runtime/waits/notice_waits.hpp"
@@ -29,6 +30,7 @@ struct StepEnvironment {
   Places slow_connections{step_connections};
   Places sql_connections{step_connections + 1};
   Places reading_connections{1};
+  TransactionLoans loans{tuning};
   KnownStatements slow_statements;
   KnownStatements rejected_statements;
   KnownStatements fruitless_writes;  ///< with their parameters; they have lately changed no row

@@ -56,6 +56,7 @@ StepProfiles::Habits StepProfiles::habits_of(const Job& job) {
   for (const auto& step : job.about.steps) {
     const auto& profile = of(step);
     if (!profile.has_called) add_locks(profile.early_locks, habits.early_locks);  // or they might span a call
+    habits.suits_loans |= profile.suits_loans;
     habits.is_slow |= profile.has_called || profile.very_slow_in_a_row > tuning_.slow_by_chance;
     habits.is_serial |= profile.has_limit && std::min(profile.limit.concurrency, of(all_steps).limit.concurrency) == 1;
   }

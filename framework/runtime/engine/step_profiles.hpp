@@ -32,12 +32,16 @@ class StepProfiles {
     bool is_slow = false;  ///< it calls, or takes long in its own code
     EarlyLocks early_locks;
     bool is_serial = false;  ///< its limit allows one run at a time, so the next run relies on this one's commit
+    bool suits_loans = false;  ///< see StepSession::Result
   };
   [[nodiscard]] Habits habits_of(const Job& job);
   void observe(const Job& job, std::chrono::nanoseconds own_time, bool has_called);
   /// The job has needed a transaction of its own, so the next runs of its steps start under an attempt.
   void note_own_transaction(const Job& job) {
     for (const auto& step : job.about.steps) of(step).runs_under_attempt = tuning_.runs_under_attempt;
+  }
+  void note_suits_loans(const Job& job, bool suits) {
+    for (const auto& step : job.about.steps) of(step).suits_loans = suits;
   }
   /// The job competes for rows that it reads and then writes, so the next runs of its steps lock them at once.
   void note_early_locks(const Job& job);
@@ -58,6 +62,7 @@ class StepProfiles {
     StepLimit limit;
     bool has_limit = false;
     bool has_called = false;
+    bool suits_loans = false;
     std::uint64_t quick_runs = 0;
     std::uint64_t slow_in_a_row = 0;
     std::uint64_t very_slow_in_a_row = 0;

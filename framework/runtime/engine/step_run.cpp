@@ -99,6 +99,11 @@ std::optional<StepSession::Result> StepRun::run() {
     }
   job->calls.records = unit_.journal().calls.records;
   keep_hints(*result, failure);
+  // A borrower may have failed on rows that are never committed.
+  if (failure && !result->rerun && result->own && result->own->loan) {
+    result->rerun = Rerun::loan_ended;
+    result->suits_loans = false;
+  }
   if (result->rerun || failure) result->own.reset();  // rolls back
 
   const bool rows_have_changed = result->rerun == Rerun::rows_changed;

@@ -27,10 +27,12 @@ StepSession::StepSession(StepEnvironment& environment, const Job& job, Terms ter
       key_(job.about.key),
       has_attempt_(job.attempt.exists()),
       stored_answers_(job.answers()),
-      attempt_seen_at_(job.loaded.read_at()),
+      loaded_at_(job.loaded.read_at()),
+      attempt_seen_at_(loaded_at_),
       // With a concurrency of 1, the next run must see this one's writes, so they cannot wait for a batch.
       may_defer_(job.retries.mode() != Mode::direct && !terms_.habits.is_serial),
       is_optimistic_(OptimisticCommit::is_possible(job)),
+      may_take_part_(is_optimistic_),
       is_slow_(terms_.habits.is_slow),
       lock_timeout_(job.retries.lock_timeout(environment.tuning)),
       resources_(
@@ -81,6 +83,8 @@ void StepSession::guarded(const std::function<void()>& operation) {
   const auto began = environment_.clock.steady();
   std::exception_ptr error;
   try {
+    const auto use = has_borrowed_ ? result_.own->loan->use() : std::unique_lock<std::mutex>();
+    if (has_borrowed_ && !use) throw Error(Disposition::retry, "the lender has taken its transaction back");
     operation();
   } catch (const Busy&) {  // a step must not take a lock timeout for an answer, so this fails the run
     error = result_.error = std::current_exception();
@@ -92,31 +96,64 @@ void StepSession::guarded(const std::function<void()>& operation) {
   lock.lock();
   phase_ = Phase::in_step;
   result_.database_time += environment_.clock.steady() - began;
+  if (error && has_borrowed_) {  // the next run gets the error, unless another job of this transaction has caused it
+    const bool was_busy = std::exchange(result_.error, nullptr) != nullptr;
+    suits_loans_ &= was_busy;
+    restart(Rerun::loan_ended);
+  }
   result_.has_failed |= error != nullptr;
   if (error) std::rethrow_exception(error);
 }
 
 void StepSession::open(const char* reason) {
   if (terms_.follows) restart(Rerun::chain);
+  const bool takes_part = may_take_part_ && suits_loans_ && terms_.habits.suits_loans;
+  auto loan = takes_part ? environment_.loans.borrow(loaded_at_, environment_.clock) : nullptr;
+  auto own = loan ? std::make_shared<OwnTransaction>(OwnTransaction{.loan = std::move(loan)}) : begin_own();
+  opened_at_ = environment_.clock.steady();
+  guarded([&] {
+    has_borrowed_ = own->loan != nullptr;
+    own->may_be_lent = takes_part && !has_borrowed_;
+    result_.own = std::move(own);
+    result_.own_reason = reason;
+    is_open_ = true;
+  });
+  // Two lenders may each hold a row that the other's borrower needs.
+  if (has_borrowed_) lock_timeout_ = environment_.tuning.quick;
+  guarded([&] {
+    open_transaction().limit_lock_waits(lock_timeout_);
+    reads_.begin(open_transaction());
+  });
+}
+
+std::shared_ptr<StepSession::OwnTransaction> StepSession::begin_own() {
   auto own = std::make_shared<OwnTransaction>();
   if (is_slow_) own->slow_place = await(environment_.slow_connections);
   own->place = await(environment_.sql_connections);
   guarded([&] {
     if (has_attempt_) own->for_calls = environment_.store.prepare_for_calls();
     own->transaction = environment_.store.begin();
-    own->transaction->limit_lock_waits(lock_timeout_);
-    result_.own = std::move(own);
-    result_.own_reason = reason;
-    is_open_ = true;
-    reads_.begin(*result_.own->transaction);
   });
+  own->begun_at = environment_.clock.now();
+  return own;
+}
+
+Transaction& StepSession::open_transaction() const {
+  return has_borrowed_ ? result_.own->loan->transaction() : *result_.own->transaction;
+}
+
+void StepSession::rule_out_loans() {
+  suits_loans_ = false;
+  if (has_borrowed_) restart(Rerun::loan_ended);
 }
 
 void StepSession::catch_up(const char* reason, bool with_resources) {
   if (result_.deferred.changes.empty()) return;
+  const auto ends_step = [](const auto& change) { return std::holds_alternative<Deferred::EndOfStep>(change); };
+  if (with_resources || std::ranges::any_of(result_.deferred.changes, ends_step)) rule_out_loans();
   if (!is_open_) open(reason);
   std::optional<Rerun> rerun;
-  guarded([&] { rerun = repeat_deferred(*result_.own->transaction, with_resources); });
+  guarded([&] { rerun = repeat_deferred(open_transaction(), with_resources); });
   if (rerun) restart(*rerun);
   may_defer_ &= !with_resources;  // a prediction would count the same uses twice
 }
@@ -125,10 +162,11 @@ void StepSession::in_own_transaction(const char* reason, bool with_resources,
                                      const std::function<void(Transaction&)>& operation) {
   // A step that may stay in its transaction for long needs an attempt, which keeps other instances off its key.
   if (!has_attempt_) restart(Rerun::own_transaction);
+  if (with_resources || step_has_ended_) rule_out_loans();
   if (!is_open_) open(reason);
   if (std::exchange(step_has_ended_, false)) {  // the next step of the job must not get the errors of this one
     try {
-      guarded([this] { result_.own->transaction->end_step_sql(); });
+      guarded([this] { open_transaction().end_step_sql(); });
     } catch (const Error&) {
       restart(Rerun::commit_failed);
     }
@@ -136,8 +174,8 @@ void StepSession::in_own_transaction(const char* reason, bool with_resources,
   catch_up(reason, with_resources);
   if (with_resources) may_defer_ = false;  // the transaction has the balances now, so predictions would miss them
   guarded([&] {
-    result_.own->transaction->limit_lock_waits(reads_.lock_timeout(lock_timeout_));
-    operation(*result_.own->transaction);
+    open_transaction().limit_lock_waits(reads_.lock_timeout(lock_timeout_));
+    operation(open_transaction());
   });
 }
 
@@ -148,7 +186,7 @@ void StepSession::use(const std::function<void(Transaction&)>& operation) {
 }
 
 void StepSession::read(const std::function<void(Transaction&)>& operation) {
-  if (is_open_) return guarded([&] { operation(*result_.own->transaction); });
+  if (is_open_) return guarded([&] { operation(open_transaction()); });
   const auto place = await(environment_.reading_connections);
   guarded([&] { operation(*environment_.store.begin()); });
 }
@@ -180,6 +218,7 @@ void StepSession::begin_tentative() {
 
 void StepSession::discard_changes() {
   if (!is_open_ && result_.deferred.changes.empty()) return;
+  rule_out_loans();
   reads_.note_control(SqlControl::rollback_to, !has_earlier_changes_);
   if (has_earlier_changes_) return StepDatabase::discard_changes();
   guarded([this] { result_.own.reset(); });
@@ -204,11 +243,13 @@ void StepSession::release_log() {
 }
 
 void StepSession::defer_nothing() {
+  rule_out_loans();
   may_defer_ = is_optimistic_ = false;
   reads_.note_call(is_open_);
 }
 
 void StepSession::before_outside_call() {
+  if (is_open_) rule_out_loans();
   const bool is_first = !std::exchange(result_.has_called, true);
   is_slow_ = true;
   const bool is_replayed = stored_answers_-- > 0;
@@ -254,8 +295,12 @@ std::optional<StepSession::Result> StepSession::finish() {
   if (!result.rerun && !result.error) reads_.note_decision();
   if (crash_) std::rethrow_exception(crash_);
   if (result.own) {
-    result.own->transaction->limit_lock_waits({});
+    if (!has_borrowed_) result.own->transaction->limit_lock_waits({});
     result.own->is_optimistic = is_optimistic_ && !result.has_failed;
+    const bool was_brief = environment_.clock.steady() - opened_at_ < environment_.tuning.slow_statement;
+    const bool suits_loans = suits_loans_ && !result.has_failed && was_brief;
+    if (may_take_part_) result.suits_loans = suits_loans;
+    result.own->may_be_lent &= suits_loans;
     result.own->is_contained = is_contained_;
     result.own->has_open_step = step_has_ended_;
   }
@@ -297,7 +342,9 @@ ReadGuard::Statement StepSession::inspect(std::string_view text, std::span<const
   const auto has_zero_byte = [](const std::string& value) { return value.contains('\0') && value != sql_null; };
   if (std::ranges::any_of(parameters, has_zero_byte)) effects.is_plain = false;
   if (!effects.is_contained && !is_undo(statement)) is_contained_ = false;
-  if (!is_open_ && environment_.slow_statements.contains(statement.text)) is_slow_ = true;
+  const bool is_slow = environment_.slow_statements.contains(statement.text);
+  if (!is_contained_ || is_slow) rule_out_loans();
+  if (!is_open_ && is_slow) is_slow_ = true;
   return statement;
 }
 
@@ -333,6 +380,8 @@ std::vector<SqlRow> StepSession::run_in_own_transaction(ReadGuard::Statement& st
   const auto control = control_of(statement.text);
   const bool concerns_resources = statement.effects.may_see_resources || control != SqlControl::none;
   const bool with_resources = concerns_resources && !is_undo(statement);
+  // The read guard would take the lender's uncommitted rows for the step's own.
+  if (!checks.empty() || reads_.locks_early(statement.effects)) rule_out_loans();
   const bool skips_savepoint = may_skip_savepoint(statement);
   std::optional<Rerun> rerun;
   const auto run = [&](Transaction& transaction) {
@@ -472,7 +521,7 @@ void StepSession::end_sql() {
   if (is_optimistic_ && !result_.has_failed)
     step_has_ended_ = true;
   else
-    guarded([this] { result_.own->transaction->end_step_sql(); });
+    guarded([this] { open_transaction().end_step_sql(); });
 }
 
 }  // namespace quadrille::runtime

@@ -22,6 +22,9 @@ class StepSession final : public StepDatabase {
     Places::Place place;
     std::shared_ptr<void> for_calls;
     std::unique_ptr<Transaction> transaction;
+    std::shared_ptr<Loan> loan;  ///< in place of all those
+    TimePoint begun_at{};
+    bool may_be_lent = false;
     bool is_optimistic = false;  ///< it may end with an OptimisticCommit
     bool is_contained = true;    ///< SqlEffects::is_contained, of all its statements
     bool has_open_step = false;  ///< Transaction::end_step_sql() is left to the commit
@@ -37,6 +40,8 @@ class StepSession final : public StepDatabase {
     bool has_called = false;
     bool had_wide_lock = false;  ///< at a call; see ReadGuard::has_wide_lock()
     bool has_failed = false;
+    /// It has used its transaction briefly, and only as a borrower may. Nothing if the run does not show that.
+    std::optional<bool> suits_loans;
     std::chrono::nanoseconds database_time{};
   };
 
@@ -85,6 +90,11 @@ class StepSession final : public StepDatabase {
   /// Runs a database operation, for which abandon() waits.
   void guarded(const std::function<void()>& operation);
   void open(const char* reason);
+  [[nodiscard]] std::shared_ptr<OwnTransaction> begin_own();
+  /// Only within guarded().
+  [[nodiscard]] Transaction& open_transaction() const;
+  /// The run is about to do what a borrower may not; see TransactionLoans. A borrower's run ends here.
+  void rule_out_loans();
   void in_own_transaction(const char* reason, bool with_resources, const std::function<void(Transaction&)>& operation);
   /// Fails the run if another instance has taken its key over, as after a freeze.
   void check_attempt();
@@ -115,9 +125,11 @@ class StepSession final : public StepDatabase {
   const std::string& key_;
   const bool has_attempt_;
   std::ptrdiff_t stored_answers_;  ///< that its calls have not used yet
+  const TimePoint loaded_at_;
   TimePoint attempt_seen_at_;
   bool may_defer_;      ///< statements and resources
   bool is_optimistic_;  ///< see OwnTransaction
+  const bool may_take_part_;  ///< in loans
   bool is_slow_;        ///< it is expected to keep a connection for long
   std::chrono::milliseconds lock_timeout_;
   BatchResources resources_;
@@ -127,7 +139,10 @@ class StepSession final : public StepDatabase {
   bool has_queried_ = false;  ///< on a borrowed connection
   bool has_slow_query_ = false;
   bool is_contained_ = true;
+  bool suits_loans_ = true;
   bool is_open_ = false;
+  bool has_borrowed_ = false;
+  Instant opened_at_{};
   bool has_earlier_changes_ = false;  ///< which discard_changes() keeps
   bool step_has_ended_ = false;       ///< and the transaction does not know that yet
   bool holds_log_ = true;

@@ -34,8 +34,10 @@ StepTransaction::Result StepTransaction::run(Transaction& transaction, BatchOpen
                                              Pipeline* pipeline) {
   if (own_ != nullptr && own_->has_open_step) transaction.end_step_sql_last(own_->is_contained);
   KeyGuard keys(opening, environment_.orphans, jobs_, environment_.leases.owner(), environment_.max_crashes);
+  const auto given = jobs_.size();
   select(keys);
-  if (jobs_.empty()) return {};
+  const bool has_sql_without_job = own_ != nullptr && jobs_.size() < given;
+  if (jobs_.empty() || has_sql_without_job) return {};
 
   const auto now = environment_.clock.now();
   UnitOfWork unit(environment_.part, transaction, environment_.limits, now);

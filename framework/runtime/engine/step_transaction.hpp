@@ -11,7 +11,7 @@ namespace quadrille::runtime {
 /// the jobs that have a result, and loads the others for their runs. No step runs in it.
 class StepTransaction {
  public:
-  /// Removes the jobs that cannot take part from `jobs`. `own` is that of the only job, or null.
+  /// Removes the jobs that cannot take part from `jobs`. `own` has the SQL of all the jobs, or is null.
   StepTransaction(StepEnvironment& environment, std::vector<JobPtr>& jobs, const StepSession::OwnTransaction* own)
       : environment_(environment), jobs_(jobs), own_(own) {}
 

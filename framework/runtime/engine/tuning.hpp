@@ -45,6 +45,12 @@ struct Tuning {
   std::size_t max_assumed_rows = 200;          ///< ends a loop that waits for an empty result of RETURNING 1
   Milliseconds longest_lock_timeout{1600};     ///< see lock_timeout_after()
 
+  // Loans of a step's own transaction
+  Milliseconds loan_wait{20};      ///< then one of the runs that wait for a loan begins another transaction
+  Milliseconds longest_loan{100};  ///< also the longest wait for one; a lender grants loans for half as long
+  Milliseconds no_loans_for{5000};
+  std::size_t max_borrowers = 30;  ///< each needs a subtransaction or two, and PostgreSQL caches 64
+
   // Reruns
   std::size_t max_held_log_lines = 1000;   ///< of one run; further ones are written at once
   std::uint32_t free_contentions = 5;      ///< further ones are failed attempts

@@ -16,7 +16,8 @@ TEST_F(OwnTransaction, IsCountedAndRunsTheStepOnce) {
   });
   EXPECT_GE(counted("step_own_transactions_total", "returning"), sales);
   EXPECT_EQ(counted("step_reruns_total"), runs - sales);
-  EXPECT_EQ(counted("step_reruns_total"), counted("step_reruns_total", "busy"));
+  EXPECT_EQ(counted("step_reruns_total"),
+            counted("step_reruns_total", "busy") + counted("step_reruns_total", "loan_ended"));
   EXPECT_EQ(total("kiosk", "pens"), 1000 - sales);
 }
 

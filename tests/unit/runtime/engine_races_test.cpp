@@ -102,7 +102,8 @@ TEST_F(KeyRaces, AnOwnTransactionFailsIfItsKeyWasTakenOver) {
   const runtime::JobPtr late = job();
   late->attempt.begin();
   const auto transaction = store_.begin();
-  runtime::OptimisticCommit opening(transaction->key_locks(), *late, "me");
+  const std::vector<runtime::JobPtr> authors{late};
+  runtime::OptimisticCommit opening(transaction->key_locks(), authors, "me");
   runtime::KeyGuard guard(opening, orphans_, std::span(&late, 1), "me", 5);
   ASSERT_TRUE(guard.admit(*late, clock_));
   guard.end_attempt(*late, clock_.now());

@@ -256,6 +256,7 @@ class WatchedTransaction final : public Transaction, public Pipeline {
     is_wrong_ = !send_deferred(statements).changed.empty();
     return true;
   }
+  void assume_savepoint(std::string) override { throw std::logic_error("one thread lends no transaction"); }
   BatchStart start_batch(const BatchStart::Question& question) override {
     if (is_wrong_) throw WrongAssumption();
     return Transaction::start_batch(question);

@@ -1,0 +1,161 @@
+// Steps that need a transaction of their own, and take turns in one.
+#include "system/patterns/scripted_sales.hpp"
+
+#include <mutex>
+#include <random>
+
+namespace patterns {
+namespace {
+
+class LentTransaction : public ScriptedSales {
+ protected:
+  void SetUp() override {
+    ScriptedSales::SetUp();
+    create(R"(CREATE TABLE invoices (sale int PRIMARY KEY, number serial, tx bigint DEFAULT txid_current(),
+                                     writer text DEFAULT current_setting('application_name'));
+              CREATE TABLE wallets AS SELECT id, 0 AS n FROM generate_series(0, 99) AS id;
+              GRANT ALL ON ALL SEQUENCES IN SCHEMA public TO PUBLIC)");
+  }
+
+  /// Whether runs meet depends on the machine, so this sells in rounds until they have.
+  void sell_until(const std::function<bool()>& is_enough, const Code& code, int instances = 1) {
+    constexpr int round = 24;
+    Scripted service;
+    service.on_charge = code;
+    std::list<Runtime> runtimes;
+    for (int instance = 0; instance < instances; ++instance)
+      runtimes.emplace_front(service, settings_of(instance, embedded::free_port())).start();
+    const auto end_of_patience = std::chrono::steady_clock::now() + std::chrono::seconds(100);
+    while (!is_enough()) {
+      ASSERT_LT(std::chrono::steady_clock::now(), end_of_patience);
+      std::vector<std::jthread> clients;
+      for (const int end = sold_ + round; sold_ < end; ++sold_)
+        clients.emplace_back(
+            [&runtime = *std::next(runtimes.begin(), sold_ % instances), sale = sold_] { submit(runtime, sale); });
+      ASSERT_TRUE(records("kiosk", "Charged|Declined", sold_)) << runtimes.front().failure();
+    }
+  }
+
+  struct Invoice {
+    int number;
+    bool is_borrower;  ///< another sale has written in this transaction before
+  };
+  Invoice write_invoice(Step& step, int sale) {
+    const auto [number, tx] =
+        step.query<int, std::string>("INSERT INTO invoices VALUES ($1) RETURNING number, tx", sale).at(0);
+    const std::scoped_lock lock(mutex_);
+    return {number, !transactions_.insert(tx).second};
+  }
+  [[nodiscard]] std::int64_t shared_commits() {
+    return sql("kiosk", "SELECT count(*) - count(DISTINCT tx) FROM invoices");
+  }
+
+  int sold_ = 0;
+  std::mutex mutex_;
+  std::set<std::string> transactions_;
+};
+
+TEST_F(LentTransaction, StepsWithReturningAndRowLocksShareCommits) {
+  sell_until([&] { return shared_commits() >= 20; },
+             [&](Step& step, int sale) {
+               write_invoice(step, sale);
+               const auto [n] = step.query<int>("SELECT n FROM wallets WHERE id = $1 FOR UPDATE", sale % 2).at(0);
+               return step.query("UPDATE wallets SET n = $2 WHERE id = $1", sale % 2, n + 1).empty();
+             });
+  EXPECT_EQ(sql("kiosk", "SELECT sum(n) FROM wallets"), sold_);
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM invoices"), sold_);
+  EXPECT_EQ(sql("kiosk",
+                "SELECT count(*) FROM quadrille.events e JOIN quadrille.events cause ON cause.id::text = "
+                "e.causation_id WHERE e.recorded_at < cause.recorded_at - interval '5 ms'"),
+            0);
+}
+
+TEST_F(LentTransaction, NoBorrowerCommitsIfOneHasLostItsKey) {
+  std::atomic<int> lost_number = 0;
+  sell_until(
+      [&] { return lost_number != 0; },
+      [&](Step& step, int sale) {
+        const auto invoice = write_invoice(step, sale);
+        if (int none = 0; !invoice.is_borrower || !lost_number.compare_exchange_strong(none, invoice.number))
+          return true;
+        pqxx::connection other(system_->owner_url("kiosk"));
+        pqxx::nontransaction(other).exec("DELETE FROM quadrille.attempts WHERE key = '" + std::to_string(sale) + "'");
+        return true;
+      });
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM invoices WHERE number = " + std::to_string(lost_number)), 0);
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM invoices"), sold_);
+  EXPECT_EQ(events("kiosk", "Charged"), sold_);
+}
+
+TEST_F(LentTransaction, WhateverABorrowerDoesConcernsOnlyItsOwnSale) {
+  enum Trouble : std::uint8_t { refuses, catches, throws, hangs, waits_for_lock, is_slow, sets, calls, none };
+  create("CREATE FUNCTION for_ever() RETURNS int STABLE LANGUAGE sql AS 'SELECT 1 FROM pg_sleep(1000)'");
+  pqxx::connection other(system_->owner_url("kiosk"));
+  pqxx::work holder(other);
+  holder.exec("SELECT FROM wallets WHERE id = 99 FOR UPDATE");
+
+  std::mt19937 random(7);
+  std::vector<Trouble> left;
+  for (int i = 0; i < 2 * none; ++i) left.push_back(static_cast<Trouble>(i % none));
+  std::ranges::shuffle(left, random);
+  std::map<int, Trouble> troubles;
+  std::map<int, std::vector<int>> called;
+  // A sale keeps its trouble in later runs. The second value is true in the first run with it.
+  const auto draw = [&](int sale, bool is_borrower) -> std::pair<Trouble, bool> {
+    const std::scoped_lock lock(mutex_);
+    if (troubles.contains(sale)) return {troubles.at(sale), false};
+    if (!is_borrower || left.empty() || random() % 2 == 0) return {none, false};
+    troubles[sale] = left.back();
+    left.pop_back();
+    return {troubles.at(sale), true};
+  };
+  const auto code = [&](Step& step, int sale) {
+    const auto invoice = write_invoice(step, sale);
+    const auto [n] = step.query<int>("SELECT n FROM wallets WHERE id = $1 FOR UPDATE", sale % 7).at(0);
+    step.query("UPDATE wallets SET n = $2 WHERE id = $1", sale % 7, n + 1);
+    const auto [trouble, is_first] = draw(sale, invoice.is_borrower);
+    if (trouble == refuses) {
+      step.undo_sql();
+      return false;
+    }
+    if (trouble == catches) try {
+        step.query("INSERT INTO invoices VALUES ($1)", sale);
+      } catch (const SqlError&) {
+        return true;
+      }
+    if (trouble == sets) step.query("SET LOCAL application_name = 'leaked'");
+    if (trouble == calls)
+      step.call("send " + std::to_string(invoice.number),
+                [&](const auto&) {
+                  const std::scoped_lock lock(mutex_);
+                  called[sale].push_back(invoice.number);
+                },
+                {.keeps_keys = std::chrono::hours(6)});
+    if (!is_first) return true;
+    if (trouble == throws) throw Error(Disposition::park, "it may be due to a row that never commits");
+    if (trouble == hangs) std::this_thread::sleep_for(std::chrono::milliseconds(300));
+    if (trouble == waits_for_lock) step.query("SELECT n FROM wallets WHERE id = 99 FOR UPDATE");
+    if (trouble == is_slow) step.query("SELECT for_ever() FROM tally");
+    return true;
+  };
+  const auto is_done = [&] {
+    const std::scoped_lock lock(mutex_);
+    return left.empty();
+  };
+  sell_until(is_done, code, 2);
+
+  const auto charged = sold_ - 2;
+  EXPECT_EQ(events("kiosk", "Charged"), charged);
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM invoices"), charged);
+  EXPECT_EQ(sql("kiosk", "SELECT sum(n) FROM wallets"), charged);
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM invoices WHERE writer = 'leaked'"), 0);
+  for (const auto& [sale, trouble] : troubles) {
+    const auto number =
+        sql("kiosk", "SELECT coalesce(max(number), 0) FROM invoices WHERE sale = " + std::to_string(sale));
+    EXPECT_EQ(number == 0, trouble == refuses) << "trouble " << int{trouble};
+    if (trouble == calls) EXPECT_EQ(called[sale], std::vector{static_cast<int>(number)});
+  }
+}
+
+}  // namespace
+}  // namespace patterns
