@@ -70,7 +70,8 @@ std::vector<Rows> Connection::exchange(std::span<const Command> commands) {
   const std::scoped_lock lock(mutex_);
   if (out_of_step_) throw lost(commands.back().doing());
   std::vector<bool> prepares;
-  for (const auto& command : commands) prepares.push_back(send(command));
+  std::string_view parsed;
+  for (const auto& command : commands) prepares.push_back(send(command, parsed));
   const auto* last = commands.back().doing();
   end_of_sending(last);
   for (; sent_off_ > 0; --sent_off_) {
@@ -108,7 +109,8 @@ void Connection::send_off(const Command& command) {
   // A pooler releases the server at the end of the transaction, even if further commands are already on their way.
   if (setup_.shared) return static_cast<void>(exchange(std::span(&command, 1)));
   const std::scoped_lock lock(mutex_);
-  send(command);
+  std::string_view parsed;
+  send(command, parsed);
   end_of_sending(command.doing());
   ++sent_off_;
 }
@@ -121,7 +123,7 @@ const Statement* Connection::statement_of(const Command& command) {
   return &statement;
 }
 
-bool Connection::send(const Command& command) {
+bool Connection::send(const Command& command, std::string_view& parsed) {
   std::vector<const char*> values;
   std::vector<int> lengths;
   std::vector<int> formats;
@@ -134,8 +136,14 @@ bool Connection::send(const Command& command) {
   const auto* statement = statement_of(command);
   if (statement == nullptr) {
     const char* text = command.statement == nullptr ? command.text.c_str() : command.statement->text;
-    if (PQsendQueryParams(handle_.get(), text, count, nullptr, values.data(), lengths.data(), formats.data(), 0) != 1)
-      throw lost(command.doing());
+    // The steps of a batch mostly send the same statement, which the server then parses once and soon stops planning.
+    const bool is_parsed = count > 0 && parsed == text;
+    parsed = text;
+    auto* handle = handle_.get();
+    const int sent =
+        is_parsed ? PQsendQueryPrepared(handle, "", count, values.data(), lengths.data(), formats.data(), 0)
+                  : PQsendQueryParams(handle, text, count, nullptr, values.data(), lengths.data(), formats.data(), 0);
+    if (sent != 1) throw lost(command.doing());
     return false;
   }
   const auto [entry, prepares] = prepared_.try_emplace(statement);
