@@ -1,5 +1,6 @@
 #include "core/utf8.hpp"
 
+#include <algorithm>
 #include <boost/locale/utf.hpp>
 #include <cstddef>
 
@@ -18,6 +19,8 @@ std::size_t sequence_length(std::string_view bytes) {
 }  // namespace
 
 bool is_text(std::string_view bytes) {
+  const auto is_ascii = [](unsigned char byte) { return byte > 0 && byte < 0x80; };
+  bytes = {std::ranges::find_if_not(bytes, is_ascii), bytes.end()};
   while (!bytes.empty()) {
     const auto length = sequence_length(bytes);
     if (length == 0) return false;
