@@ -21,7 +21,8 @@ namespace {
 constexpr std::chrono::milliseconds connect_timeout = std::chrono::seconds(5);
 /// Many servers close an idle connection after five seconds. A request that meets that close has an unknown result.
 constexpr long max_idle_seconds = 4;
-constexpr std::size_t max_idle_connections = 64;
+/// The calls of a batch end together. A smaller pool would close their connections just before the next batch.
+constexpr std::size_t max_idle_connections = 256;
 constexpr std::size_t max_header_bytes = 300U << 10U;
 
 struct Transfer {
