@@ -8,15 +8,14 @@ std::map<StreamName, std::uint64_t> MemoryAppliedVersions::applied(std::string_v
                                                                    std::span<const StreamName> streams) {
   std::map<StreamName, std::uint64_t> versions;
   for (const auto& stream : streams)
-    if (const auto row = tables_.applied->find({std::string(consumer), stream}); row != tables_.applied->end())
-      versions[stream] = row->second;
+    if (const auto* version = tables_.applied.find({std::string(consumer), stream})) versions[stream] = *version;
   return versions;
 }
 
 void MemoryAppliedVersions::set_applied(std::string_view consumer,
                                         const std::map<StreamName, std::uint64_t>& versions) {
   for (const auto& [stream, version] : versions) {
-    auto& row = tables_.applied.change()[{std::string(consumer), stream}];
+    auto& row = tables_.applied[{std::string(consumer), stream}];
     row = std::max(row, version);
   }
 }

@@ -10,14 +10,13 @@ class MemoryIdempotencyKeys final : public IdempotencyKeys {
   [[nodiscard]] Entries find(std::span<const Name> names) override {
     Entries found;
     for (const auto& name : names)
-      if (const auto row = tables_.keys->find({name.scope, name.key});
-          row != tables_.keys->end() && row->second.expires_at > now_)
-        found[name] = row->second.entry;
+      if (const auto* row = tables_.keys.find({name.scope, name.key}); row != nullptr && row->expires_at > now_)
+        found[name] = row->entry;
     return found;
   }
   void put(const Entries& entries, std::chrono::milliseconds retention) override {
     for (const auto& [name, entry] : entries) {
-      auto& row = tables_.keys.change()[{name.scope, name.key}];
+      auto& row = tables_.keys[{name.scope, name.key}];
       if (row.expires_at > now_) throw Error(Disposition::retry, "the idempotency key is in use");
       row = {entry, now_ + retention};
     }

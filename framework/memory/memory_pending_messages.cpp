@@ -111,8 +111,8 @@ bool MemoryPendingMessages::is_head(const std::string& consumer, const WaitingMe
 }
 
 bool MemoryPendingMessages::is_next(const std::string& consumer, const WaitingMessage& message) const {
-  const auto row = tables_.applied->find({consumer, message.stream});
-  return message.version == (row == tables_.applied->end() ? 0 : row->second) + 1;
+  const auto* applied = tables_.applied.find({consumer, message.stream});
+  return message.version == (applied == nullptr ? 0 : *applied) + 1;
 }
 
 std::vector<WaitingMessage> MemoryPendingMessages::take_due(std::string_view consumer, TimePoint now, std::size_t limit,

@@ -24,14 +24,13 @@ class MemorySagaRecords final : public SagaRecords {
   void remove_arrivals(const std::string& join) override { tables_.arrivals.change().erase(join); }
 
   [[nodiscard]] bool correlate(const std::string& field, const std::string& value, const std::string& key) override {
-    return tables_.correlations.change().try_emplace({field, value}, key).first->second == key;
+    return tables_.correlations.change({field, value}).try_emplace({field, value}, key).first->second == key;
   }
   [[nodiscard]] std::map<std::string, std::string> correlated_keys(const std::string& field,
                                                                    std::span<const std::string> values) override {
     std::map<std::string, std::string> keys;
     for (const auto& value : values)
-      if (const auto found = tables_.correlations->find({field, value}); found != tables_.correlations->end())
-        keys[value] = found->second;
+      if (const auto* key = tables_.correlations.find({field, value})) keys[value] = *key;
     return keys;
   }
 

@@ -32,14 +32,14 @@ class MemoryEventLog final : public EventLog {
                                                         std::string_view shape) override {
     std::map<StreamName, History> histories;
     for (const auto& [stream, after] : streams) {
-      const auto positions = tables_.streams->find(stream);
-      if (positions == tables_.streams->end() || positions->second.size() <= after) continue;
+      const auto* positions = tables_.streams.find(stream);
+      if (positions == nullptr || positions->size() <= after) continue;
       auto& history = histories[stream];
       if (const auto row = tables_.snapshots->find(stream);
           row != tables_.snapshots->end() && row->second.shape == shape && row->second.snapshot.version > after)
         history.snapshot = row->second.snapshot;
-      for (auto i = std::max(after, history.snapshot.version); i < positions->second.size(); ++i)
-        history.events.push_back(event_at(tables_, positions->second[i]));
+      for (auto i = std::max(after, history.snapshot.version); i < positions->size(); ++i)
+        history.events.push_back(event_at(tables_, (*positions)[i]));
     }
     return histories;
   }
@@ -81,7 +81,7 @@ class MemoryEventLog final : public EventLog {
     for (const auto& event : events) {
       if (event.stream.key == tables_.refused_key)
         throw Error(Disposition::retry, "an event of '" + event.stream.key + "' is refused (injected by the test)");
-      auto& positions = tables_.streams.change()[event.stream];
+      auto& positions = tables_.streams[event.stream];
       if (event.version != positions.size() + 1) throw VersionConflict(event.stream.text());
       auto recorded = std::make_shared<Event>(event);
       recorded->recorded_at = now_;
@@ -285,7 +285,7 @@ void MemoryStore::preload(const StreamName& stream, const std::vector<std::share
   if (events.empty()) return;
   const std::scoped_lock alone(one_transaction_);
   auto& all = tables_->events.change();
-  auto& positions = tables_->streams.change()[stream];
+  auto& positions = tables_->streams[stream];
   for (const auto& event : events) {
     all.push_back(event);
     positions.push_back(all.size());
@@ -294,9 +294,14 @@ void MemoryStore::preload(const StreamName& stream, const std::vector<std::share
 
 std::shared_ptr<const Event> MemoryStore::last_event_of(const StreamName& stream) {
   const std::scoped_lock alone(one_transaction_);
-  const auto positions = tables_->streams->find(stream);
-  if (positions == tables_->streams->end() || positions->second.empty()) return nullptr;
-  return (*tables_->events)[positions->second.back() - 1];
+  const auto* positions = tables_->streams.find(stream);
+  if (positions == nullptr || positions->empty()) return nullptr;
+  return (*tables_->events)[positions->back() - 1];
+}
+
+void MemoryStore::for_each_event(const std::function<void(const Event&)>& visit) {
+  const std::scoped_lock alone(one_transaction_);
+  for (const auto& event : *tables_->events) visit(*event);
 }
 
 std::size_t MemoryStore::unpublished() {
@@ -347,7 +352,7 @@ bool MemoryStore::await_ring(std::chrono::milliseconds longest) {
 
 void MemoryStore::maintain() {
   const std::scoped_lock alone(one_transaction_);
-  std::erase_if(tables_->keys.change(), [now = clock_.now()](const auto& row) { return row.second.expires_at <= now; });
+  tables_->keys.erase_if([now = clock_.now()](const auto& row) { return row.second.expires_at <= now; });
   MemoryCalls(*tables_, clock_.now()).expire();
 }
 

@@ -50,6 +50,8 @@ class MemoryStore final : public Store {
   void preload(const StreamName& stream, const std::vector<std::shared_ptr<const Event>>& events);
   /// Null if the stream is empty.
   [[nodiscard]] std::shared_ptr<const Event> last_event_of(const StreamName& stream);
+  /// The committed ones, oldest first.
+  void for_each_event(const std::function<void(const Event&)>& visit);
 
   /// Runs the service's own SQL in savepoints of one transaction of `database`, which rolls back with this store.
   void use_tables_of(Store& database) { own_tables_ = database.begin(); }

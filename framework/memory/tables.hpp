@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 #include <tuple>
+#include <variant>
 #include <vector>
 
 /// Private to this folder.
@@ -28,18 +29,47 @@ class Shared {
   std::shared_ptr<Value> value_ = std::make_shared<Value>();
 };
 
+/// A table that grows with every saga, and is read only by key. A change copies one of its parts instead of all rows.
+template <class Key, class Row>
+class KeyedRows {
+ public:
+  /// Null if there is none.
+  [[nodiscard]] const Row* find(const Key& key) const {
+    const auto part = parts_->find(part_of(key));
+    if (part == parts_->end()) return nullptr;
+    const auto row = part->second->find(key);
+    return row == part->second->end() ? nullptr : &row->second;
+  }
+  /// The part in which that key belongs.
+  std::map<Key, Row>& change(const Key& key) { return parts_.change()[part_of(key)].change(); }
+  Row& operator[](const Key& key) { return change(key)[key]; }
+  void erase_if(const auto& matches) {
+    for (auto& [number, part] : parts_.change()) std::erase_if(part.change(), matches);
+  }
+
+ private:
+  static std::size_t part_of(const std::string& text) { return std::hash<std::string>()(text) % 64; }
+  static std::size_t part_of(const StreamName& stream) { return part_of(stream.key); }
+  template <class Second>
+  static std::size_t part_of(const std::pair<std::string, Second>& key) {
+    return part_of(key.second);
+  }
+
+  Shared<std::map<std::size_t, Shared<std::map<Key, Row>>>> parts_;
+};
+
 /// Everything a MemoryStore remembers, copied for a transaction and put back at its commit.
 struct Tables {
   Shared<std::vector<std::shared_ptr<const Event>>> events;        ///< by position, from 1; never changed, so shared
-  Shared<std::map<StreamName, std::vector<std::size_t>>> streams;  ///< positions
+  KeyedRows<StreamName, std::vector<std::size_t>> streams;         ///< positions
   Shared<std::set<std::uint64_t>> outbox;
   struct SnapshotRow {
     Snapshot snapshot;
     std::string shape;
   };
   Shared<std::map<StreamName, SnapshotRow>> snapshots;
-  Shared<std::set<std::pair<std::string, std::string>>> inbox;  ///< consumer, message id
-  Shared<std::map<std::pair<std::string, StreamName>, std::uint64_t>> applied;
+  KeyedRows<std::pair<std::string, std::string>, std::monostate> inbox;  ///< consumer, message id
+  KeyedRows<std::pair<std::string, StreamName>, std::uint64_t> applied;
   Shared<std::map<std::pair<std::string, std::string>, WaitingMessage>> waiting;
   Shared<std::map<std::string, std::string>> beginnings;  ///< durable, when it was made
   Shared<std::map<std::string, OperatorLimit>> step_limits;
@@ -62,10 +92,10 @@ struct Tables {
     IdempotencyKeys::Entry entry;
     TimePoint expires_at{};
   };
-  Shared<std::map<std::pair<std::string, std::string>, KeyRow>> keys;  ///< scope, key
+  KeyedRows<std::pair<std::string, std::string>, KeyRow> keys;  ///< scope, key
   Shared<std::map<std::string, KeyLocks::Attempt>> attempts;
   Shared<std::map<std::string, Shared<std::map<std::string, SagaRecords::Arrival>>>> arrivals;  ///< join, slot
-  Shared<std::map<std::pair<std::string, std::string>, std::string>> correlations;
+  KeyedRows<std::pair<std::string, std::string>, std::string> correlations;
   Shared<std::vector<AuditTrail::Entry>> audit;
   Shared<std::vector<Shared<CallRecord>>> calls;  ///< oldest first
   std::string refused_key;                        ///< a fault of the test

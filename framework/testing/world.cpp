@@ -315,11 +315,11 @@ void World::publish_for_absent_participant(const Event& event) {
 
 std::vector<Event> World::recorded(const std::string& saga_id) {
   std::vector<Event> events;
-  for (const auto& event : of_absent_participants_)
+  const auto take = [&](const Event& event) {
     if (saga_id.empty() || event.saga_id == saga_id) events.push_back(event);
-  for (const auto& actor : actors_)
-    for (auto& [position, event] : actor->store.begin()->events().read_all({}, std::numeric_limits<std::size_t>::max()))
-      if (saga_id.empty() || event.saga_id == saga_id) events.push_back(std::move(event));
+  };
+  std::ranges::for_each(of_absent_participants_, take);
+  for (const auto& actor : actors_) actor->store.for_each_event(take);
   std::ranges::stable_sort(events, {}, [](const Event& event) { return std::tuple(event.recorded_at, event.hops); });
   return events;
 }
@@ -337,10 +337,13 @@ history::Declared::Knowledge World::knowledge() const {
 }
 
 std::optional<history::State> World::state(const std::string& saga_id) {
-  auto events = recorded();
-  const auto holdups = history::holdups_of(events);
-  std::erase_if(events, [&](const Event& event) { return event.saga_id != saga_id; });
-  if (events.empty()) return std::nullopt;
+  auto events = recorded(saga_id);
+  if (saga_id.empty() || events.empty()) return std::nullopt;
+  // Another saga can hold this one up only if it has been stuck. Copying all events for each saga would be slow.
+  bool has_supervision = false;
+  for (const auto& actor : actors_)
+    actor->store.for_each_event([&](const Event& event) { has_supervision |= history::is_supervision(event); });
+  const auto holdups = has_supervision ? history::holdups_of(recorded()) : std::vector<history::Holdup>();
   const auto all = model();
   const history::Declared declared(all, knowledge());
   return history::leading_part(history::standings(&declared, std::move(events), clock_.now(), holdups)).nominal_state;
