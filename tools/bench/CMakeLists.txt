@@ -41,9 +41,10 @@ quadrille_program(bench-distance SOURCES card/distance.cpp DEPS Threads::Threads
 
 quadrille_contract(growth_contract IMPORT_DIR ${CMAKE_CURRENT_SOURCE_DIR}/growth PROTOS ${CMAKE_CURRENT_SOURCE_DIR}/growth/growth.proto)
 quadrille_program(bench-growth SOURCES growth/main.cpp DEPS growth_contract quadrille::framework)
+quadrille_program(bench-library SOURCES growth/library.cpp DEPS growth_contract quadrille::framework quadrille::testing QuadrilleDep::pqxx)
 
 add_custom_target(benchmarks)
-add_dependencies(benchmarks bench-checker bench-distance bench-growth bench-lookup bench-path bench-replay bench-tracker bench-year)
+add_dependencies(benchmarks bench-checker bench-distance bench-growth bench-library bench-lookup bench-path bench-replay bench-tracker bench-year)
 
 if(PROJECT_IS_TOP_LEVEL)  # a parent project has no purchase_contract
   quadrille_program(bench-purchase SOURCES purchase/main.cpp DEPS purchase_contract quadrille::framework)

@@ -134,10 +134,13 @@ export function ask(database, statement) {
 /**
  * Runs a benchmark, and then stops the programs that it has started.
  * @param {() => Promise<void>} measure
+ * @param {number} [minutes] after which it gives up
  */
-export async function benchmark(measure) {
+export async function benchmark(measure, minutes = 5) {
   try {
-    const timeout = sleep(300_000, null, {ref: false}).then(() => Promise.reject(new Error('not done after 5 minutes')));
+    const timeout = sleep(60_000 * minutes, null, {
+                      ref: false
+                    }).then(() => Promise.reject(new Error(`not done after ${minutes} minutes`)));
     await Promise.race([measure(), timeout]);
   } finally {
     agent.destroy();
