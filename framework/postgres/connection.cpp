@@ -1,5 +1,6 @@
 #include "postgres/connection.hpp"
 
+#include "core/lower_case.hpp"
 #include "core/uuid.hpp"
 #include "ports/pipeline.hpp"
 #include "postgres/session_setup.hpp"
@@ -137,7 +138,8 @@ bool Connection::send(const Command& command, std::string_view& parsed) {
   if (statement == nullptr) {
     const char* text = command.statement == nullptr ? command.text.c_str() : command.statement->text;
     // The steps of a batch mostly send the same statement, which the server then parses once and soon stops planning.
-    const bool is_parsed = count > 0 && parsed == text;
+    // A plan for any values cannot find the partial index of ON CONFLICT ... WHERE kind = $2.
+    const bool is_parsed = count > 0 && parsed == text && !lower_case(text).contains("conflict");
     parsed = text;
     auto* handle = handle_.get();
     const int sent =

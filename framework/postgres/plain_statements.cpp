@@ -44,12 +44,21 @@ UNION ALL SELECT relname, reason FROM special JOIN pg_catalog.pg_class ON oid = 
 UNION ALL SELECT 'quadrille', 2)";
 
 /// Of the body of a trigger, such as one that keeps an audit table. It changes no row that another batch may lock, and
-/// rejects nothing on purpose, so the step's code need not wait for it. Notifications of one transaction would merge.
+/// rejects nothing on purpose, so the step's code need not wait for it.
 bool only_adds_rows(const SqlShape* body) {
-  constexpr std::array forbidden{"raise", "assert", "strict", "notify", "lock"};
+  constexpr std::array forbidden{"raise", "assert", "strict", "lock"};
   const auto inserts = [](const SqlWrite& write) { return write.kind == SqlWrite::Kind::inserts; };
   const auto has_word = [&](const char* word) { return body->names.contains(word); };
   return !body->locks_rows && std::ranges::all_of(body->writes, inserts) && std::ranges::none_of(forbidden, has_word);
+}
+
+/// It would behave differently beside the SQL of another step. Equal notifications of one transaction merge, and a
+/// history trigger often keeps one row for each transaction.
+bool counts_on_its_transaction(const SqlShape& text) {
+  return std::ranges::any_of(text.names, [](const std::string& word) {
+    return word == "notify" || word == "xmin" || word.starts_with("txid_current") ||
+           word.starts_with("pg_current_xact_id");
+  });
 }
 
 }  // namespace
@@ -79,7 +88,7 @@ SqlEffects PlainStatements::inspect(std::string_view statement, bool may_connect
   bodies.push_back(&shape);
   effects.is_contained =
       (shape.returns_rows || !shape.writes.empty()) && std::ranges::all_of(bodies, [&](const auto* text) {
-        return !text->may_change_session && !text->names.contains("notify") && lacks(*text, Reason::writes);
+        return !text->may_change_session && !counts_on_its_transaction(*text) && lacks(*text, Reason::writes);
       });
   effects.is_plain = writes ? lacks(shape, Reason::trigger) || (effects.is_contained && has_harmless_bodies)
                             : shape.kind == SqlShape::Kind::query && lacks(shape, Reason::queries);

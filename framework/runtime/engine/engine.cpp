@@ -488,6 +488,7 @@ bool Engine::lend(StepSession::OwnTransaction& own, std::vector<JobPtr>& jobs) t
   environment_.loans.lend(*own.transaction, own.begun_at, jobs);
   return true;
 } catch (const Error&) {
+  environment_.loans.note_failed_commit();
   return false;
 }
 

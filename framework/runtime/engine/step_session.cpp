@@ -17,6 +17,15 @@ std::string with_parameters(const SqlCommand& statement) {
   return text;
 }
 
+/// A lender cannot take its transaction back while a run catches up, and undoes only a borrower's first step.
+bool is_quickly_repeated(const Deferred& deferred) {
+  constexpr std::ptrdiff_t max_statements = 4;
+  const auto is_statement = [](const auto& change) { return std::holds_alternative<DeferredStatement>(change); };
+  const auto ends_step = [](const auto& change) { return std::holds_alternative<Deferred::EndOfStep>(change); };
+  return std::ranges::count_if(deferred.changes, is_statement) <= max_statements &&
+         std::ranges::none_of(deferred.changes, ends_step);
+}
+
 }  // namespace
 
 // A run that has come to a call while it held a lock on a whole table is repeated with narrower locks. That lasts until
@@ -107,8 +116,11 @@ void StepSession::guarded(const std::function<void()>& operation) {
 
 void StepSession::open(const char* reason) {
   if (terms_.follows) restart(Rerun::chain);
+  if (result_.has_failed || !is_quickly_repeated(result_.deferred)) rule_out_loans();
   const bool takes_part = may_take_part_ && suits_loans_ && terms_.habits.suits_loans;
+  const auto asked = environment_.clock.steady();
   auto loan = takes_part ? environment_.loans.borrow(loaded_at_, environment_.clock) : nullptr;
+  result_.database_time += environment_.clock.steady() - asked;
   auto own = loan ? std::make_shared<OwnTransaction>(OwnTransaction{.loan = std::move(loan)}) : begin_own();
   opened_at_ = environment_.clock.steady();
   guarded([&] {
@@ -149,8 +161,7 @@ void StepSession::rule_out_loans() {
 
 void StepSession::catch_up(const char* reason, bool with_resources) {
   if (result_.deferred.changes.empty()) return;
-  const auto ends_step = [](const auto& change) { return std::holds_alternative<Deferred::EndOfStep>(change); };
-  if (with_resources || std::ranges::any_of(result_.deferred.changes, ends_step)) rule_out_loans();
+  if (with_resources) rule_out_loans();
   if (!is_open_) open(reason);
   std::optional<Rerun> rerun;
   guarded([&] { rerun = repeat_deferred(open_transaction(), with_resources); });

@@ -116,6 +116,25 @@ TEST_F(DeferredSql, SlowWritesLeaveTheSharedTransaction) {
   EXPECT_FALSE(store->inspect(write.text, true).is_plain);
 }
 
+TEST_F(DeferredSql, EqualStatementsOfABatchKeepTheirValuesAndTheirPartialIndex) {
+  create("CREATE TABLE marks (sale int, kind text); CREATE UNIQUE INDEX ON marks (sale) WHERE kind = 'open'");
+  std::list<DeferredStatement> writes;
+  for (const std::string ending : {"", " ON CONFLICT (sale) WHERE kind = $2 DO NOTHING"})
+    for (int n = 0; n < 20; ++n)
+      writes.push_back(
+          {"INSERT INTO marks VALUES ($1, $2)" + ending, {std::to_string(writes.size()), "open"}, {"marks"}});
+  std::vector<const DeferredStatement*> batch;
+  for (const auto& write : writes) batch.push_back(&write);
+  const auto store = postgres::connect({.url = system_->service_url("kiosk")});
+  ASSERT_TRUE(eventually([&] {  // on a busy machine, a batch may exceed its time limit
+    const auto transaction = store->begin();
+    if (transaction->send_deferred(batch).failed) return false;
+    transaction->commit();
+    return true;
+  }));
+  EXPECT_EQ(sql("kiosk", "SELECT sum(sale) FROM marks"), 39 * 40 / 2);
+}
+
 TEST_F(DeferredSql, WritesThatAreSentWithTheCommitStopItIfOneFails) {
   const auto store = postgres::connect({.url = system_->service_url("kiosk")});
   const DeferredStatement write{

@@ -70,6 +70,36 @@ TEST_F(LentTransaction, StepsWithReturningAndRowLocksShareCommits) {
             0);
 }
 
+TEST_F(LentTransaction, AHistoryWithOneRowForEachTransactionSeesEachStep) {
+  create(R"(CREATE TABLE history (tx bigint PRIMARY KEY);
+            CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS
+              'BEGIN INSERT INTO history VALUES (txid_current()) ON CONFLICT DO NOTHING; RETURN NULL; END';
+            CREATE TRIGGER keep AFTER INSERT ON sales FOR EACH ROW EXECUTE FUNCTION keep())");
+  sell([](Step& step, int sale) {
+    step.query(sale % 2 == 0 ? "INSERT INTO sales VALUES ($1)" : "INSERT INTO sales VALUES ($1) RETURNING id", sale);
+    return true;
+  });
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM history"), sales);
+}
+
+TEST_F(LentTransaction, ARunWithACaughtErrorOrManyDeferredWritesBorrowsNone) {
+  sell_until([&] { return shared_commits() >= 40; },
+             [&](Step& step, int sale) {
+               const bool catches = sale % 12 == 5;
+               const int writes = sale % 12 == 11 ? 10 : 1;
+               if (catches) try {
+                   step.query("SELECT 1 / n FROM wallets");
+                 } catch (const SqlError& error) {
+                   EXPECT_EQ(error.sqlstate(), "22012");
+                 }
+               for (int n = 0; n < writes; ++n) step.query("INSERT INTO tally VALUES (1)");
+               const bool is_borrower = write_invoice(step, sale).is_borrower;
+               EXPECT_FALSE(is_borrower && (catches || writes > 1)) << sale;
+               return true;
+             });
+  EXPECT_EQ(sql("kiosk", "SELECT sum(n) FROM tally"), sold_ + 9 * (sold_ / 12));
+}
+
 TEST_F(LentTransaction, NoBorrowerCommitsIfOneHasLostItsKey) {
   std::atomic<int> lost_number = 0;
   sell_until(
