@@ -31,7 +31,7 @@ class StepProfiles {
   struct Habits {
     bool is_slow = false;  ///< it calls, or takes long in its own code
     EarlyLocks early_locks;
-    bool is_serial = false;  ///< its limit allows one run at a time, so the next run relies on this one's commit
+    bool is_serial = false;    ///< its limit allows one run at a time, so the next run relies on this one's commit
     bool suits_loans = false;  ///< see StepSession::Result
   };
   [[nodiscard]] Habits habits_of(const Job& job);

@@ -127,10 +127,10 @@ class StepSession final : public StepDatabase {
   std::ptrdiff_t stored_answers_;  ///< that its calls have not used yet
   const TimePoint loaded_at_;
   TimePoint attempt_seen_at_;
-  bool may_defer_;      ///< statements and resources
-  bool is_optimistic_;  ///< see OwnTransaction
+  bool may_defer_;            ///< statements and resources
+  bool is_optimistic_;        ///< see OwnTransaction
   const bool may_take_part_;  ///< in loans
-  bool is_slow_;        ///< it is expected to keep a connection for long
+  bool is_slow_;              ///< it is expected to keep a connection for long
   std::chrono::milliseconds lock_timeout_;
   BatchResources resources_;
   ReadGuard reads_;

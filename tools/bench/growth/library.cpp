@@ -56,7 +56,8 @@ void explore(int runs) {
 }
 
 /// One thread submits the commands, and then waits for the last saga. The environment names the servers.
-void embed(int commands, const std::function<quadrille::Runtime::Receipt(quadrille::Runtime&, const OpenCart&)>& submit) {
+void embed(int commands,
+           const std::function<quadrille::Runtime::Receipt(quadrille::Runtime&, const OpenCart&)>& submit) {
   Carts carts;
   quadrille::Runtime runtime(carts, {{"log-level", "warn"}});
   runtime.start();
