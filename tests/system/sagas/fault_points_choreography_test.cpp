@@ -40,9 +40,11 @@ class FaultPoints : public ShopFixture {
     pqxx::connection connection(system_.owner_url(participant));
     return pqxx::nontransaction(connection).exec("SELECT count(*) FROM quadrille." + what)[0][0].as<int>();
   }
-  /// One instance holds them, those of an earlier one having run out.
+  /// The new instance holds them. Its dead predecessor's leases look the same until they expire, and a second instance
+  /// that starts before that gets half of the lanes without any surplus.
   void await_all_lanes(const std::string& victim) {
     system_.await_ready(victim);
+    std::this_thread::sleep_for(std::chrono::milliseconds(1500));  // more than the lease time
     EXPECT_TRUE(embedded::await(
         [&] {
           return count(victim, "leases WHERE name LIKE 'lane-%' AND expires_at > now()") == lane_count &&
@@ -92,6 +94,7 @@ TEST_F(FaultPoints, AreEachReachedAndSurvived) {
     if (point == std::string_view("leases_surplus")) {
       await_all_lanes(victim);
       system_.start(victim, 1);
+      system_.await_ready(victim, 1);
     }
     EXPECT_EQ(system_.process(victim).wait(std::chrono::seconds(30)), killed) << point << " was not reached";
     system_.start(victim);
