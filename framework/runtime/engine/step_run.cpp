@@ -100,7 +100,8 @@ std::optional<StepSession::Result> StepRun::run() {
   job->calls.records = unit_.journal().calls.records;
   keep_hints(*result, failure);
   // A borrower may have failed on rows that are never committed.
-  if (failure && !result->rerun && result->own && result->own->loan) {
+  const bool has_borrowed = result->own && result->own->loan;
+  if (failure && has_borrowed && !result->rerun) {
     result->rerun = Rerun::loan_ended;
     result->suits_loans = false;
   }
