@@ -1,4 +1,6 @@
 // Steps that need a transaction of their own, and take turns in one.
+#include "ports/step_sql.hpp"
+#include "postgres/postgres_store.hpp"
 #include "system/patterns/scripted_sales.hpp"
 
 #include <mutex>
@@ -80,6 +82,18 @@ TEST_F(LentTransaction, AHistoryWithOneRowForEachTransactionSeesEachStep) {
     return true;
   });
   EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM history"), sales);
+}
+
+TEST_F(LentTransaction, ATriggerThatMergesRowsByADefaultTimeSharesNoCommit) {
+  create(R"(CREATE TABLE history (at timestamptz PRIMARY KEY DEFAULT now(), sale int);
+            CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS
+              'BEGIN INSERT INTO history (sale) VALUES (NEW.id) ON CONFLICT DO NOTHING; RETURN NULL; END';
+            CREATE TRIGGER keep AFTER INSERT ON sales FOR EACH ROW EXECUTE FUNCTION keep())");
+  const auto store = postgres::connect({.url = system_->service_url("kiosk")});
+  const auto effects = store->inspect("INSERT INTO sales VALUES ($1)", true);
+  EXPECT_FALSE(effects.is_plain);
+  EXPECT_FALSE(effects.is_contained);
+  EXPECT_TRUE(store->inspect("INSERT INTO invoices VALUES ($1) ON CONFLICT DO NOTHING", true).is_plain);
 }
 
 TEST_F(LentTransaction, ARunWithACaughtErrorOrManyDeferredWritesBorrowsNone) {
