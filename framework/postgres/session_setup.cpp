@@ -129,7 +129,8 @@ SessionSetup plan_session(pg_conn* connection, const PostgresSettings& settings)
   setup.role = rows.text(0, 6);
   setup.before_deferred = setup.untune +
                           ", pg_catalog.set_config('lock_timeout', '250ms', true), "
-                          "pg_catalog.set_config('statement_timeout', '500ms', true)";
+                          "pg_catalog.set_config('statement_timeout', '" +
+                          shared_statement_timeout + "', true)";
   setup.after_deferred.insert(0, setup.tune);
   setup.restore = setup.query + ", pg_catalog.pg_advisory_unlock_all()";
   setup.restore.insert(std::string_view("SELECT ").size(), rows.text(0, 5));

@@ -12,6 +12,9 @@ namespace quadrille::postgres {
 /// How long a running process may leave a transaction idle, for example while a step waits for a provider.
 inline constexpr std::chrono::milliseconds max_idle_in_transaction{60'000};
 
+/// How long a statement may run in a transaction that other steps share.
+inline constexpr const char* shared_statement_timeout = "500ms";
+
 /// How long the server waits for a client that is silent inside a transaction.
 [[nodiscard]] std::chrono::milliseconds server_idle_timeout(const PostgresSettings& settings);
 

@@ -1,6 +1,7 @@
 #include "postgres/step_sql.hpp"
 
 #include "core/sql_tokens.hpp"
+#include "postgres/session_setup.hpp"
 #include "quadrille/sql.hpp"
 
 #include <utility>
@@ -11,7 +12,8 @@ namespace {
 constexpr Statement keep_step{"release the step's savepoint", "RELEASE quadrille_sql"};
 constexpr Statement mark_statement{"set a savepoint", "SAVEPOINT quadrille_statement"};
 constexpr Statement keep_statement{"release a savepoint", "RELEASE quadrille_statement"};
-constexpr Statement limit_statements{"limit the time of statements", "SET LOCAL statement_timeout = '500ms'"};
+constexpr Statement limit_statements{"limit the time of statements",
+                                     "SELECT pg_catalog.set_config('statement_timeout', $1, true)"};
 // A view can hide a row lock, and a stable function can call one that writes. Both assign a transaction id.
 constexpr Statement check_only_read{"check that a query has only read", "SELECT txid_current_if_assigned() IS NULL"};
 
@@ -134,7 +136,7 @@ bool StepSql::undo() {
 
 void StepSql::assume_savepoint(std::string name) {
   savepoint_ = std::move(name);
-  if (!std::exchange(has_short_limit_, true)) session_.later(limit_statements, {});
+  if (!std::exchange(has_short_limit_, true)) session_.later(limit_statements, {std::string(shared_statement_timeout)});
 }
 
 void StepSql::end(Session::StepEnd how) {
