@@ -2,12 +2,21 @@
 
 #include "core/sql_tokens.hpp"
 
+#include <array>
+#include <optional>
+
 namespace quadrille {
 namespace {
 
 bool is_sql_time(const SqlToken& token) {
   return token.is_any({"now", "current_timestamp", "clock_timestamp", "localtimestamp", "statement_timestamp",
                        "transaction_timestamp", "timeofday", "current_time"});
+}
+
+bool is_start_time(const SqlToken& token) {
+  constexpr std::array names{"now",          "current_timestamp", "localtimestamp", "transaction_timestamp",
+                             "current_time", "localtime"};
+  return token.is_name() && std::ranges::contains(names, token.value);
 }
 
 /// The index of the last part of the name that begins at `at`.
@@ -114,6 +123,25 @@ void add_lock(const SqlTokens& tokens, std::size_t clause, SqlShape& shape) {
                         is_in_scope(tokens, source.token, clause);
 }
 
+/// Whether the name at `at` begins a test like `used_at IS NULL`, `ends_at > now()` or `begins_at <= now()`.
+bool ignores_equal_times(const SqlTokens& tokens, std::size_t at) {
+  const auto& next = tokens[at + 1];
+  if (next.is("is")) return tokens[at + 2].is("null") || tokens[at + 3].is("null");
+  if (next.is(">")) return is_start_time(tokens[at + 2]);
+  return next.is("<") && tokens[at + 2].is("=") && is_start_time(tokens[at + 3]);
+}
+
+void add_tested(const SqlTokens& tokens, SqlShape& shape) {
+  std::optional<int> depth;  // of the outermost condition around the token
+  for (std::size_t i = 0; i < tokens.size(); ++i) {
+    const auto& token = tokens[i];
+    const bool ends_clause = token.depth == depth && token.is_any({";", "then", "set", "returning", "order"});
+    if (token.depth < depth || ends_clause) depth.reset();
+    if (depth && token.is_name() && !ignores_equal_times(tokens, i)) shape.tested.insert(token.value);
+    if (!depth && token.is_any({"where", "on", "having", "if", "elsif", "case", "when", "while"})) depth = token.depth;
+  }
+}
+
 }  // namespace
 
 SqlShape shape_of(std::string_view statement) {
@@ -130,6 +158,7 @@ SqlShape shape_of(std::string_view statement) {
     const auto& token = tokens[i];
     if (token.is_name()) shape.names.insert(token.value);
     if (token.is_name() && tokens[i + 1].is("(") && !tokens[i - 1].is("into")) shape.functions.insert(token.value);
+    shape.uses_start_time |= is_start_time(token);
     if (token.kind != SqlToken::Kind::word) continue;
     if (words.empty()) shape.verb = token.value;
     words.insert(token.value);
@@ -144,6 +173,7 @@ SqlShape shape_of(std::string_view statement) {
     if (token.is_any({"select", "where", "return"})) is_in_where = token.is("where");
   }
   add_sources(tokens, shape);
+  add_tested(tokens, shape);
   for (std::size_t i = 0; i < size; ++i)
     if (tokens[i].is("for") && tokens[i + 1].is_any({"update", "no", "share"})) add_lock(tokens, i, shape);
   const auto has = [&](std::initializer_list<std::string_view> wanted) {

@@ -47,8 +47,11 @@ struct SqlShape {
   bool is_simple = false;           ///< one SELECT that neither groups rows nor has a subquery
   bool may_change_session = false;  ///< as SET, CREATE TEMP TABLE and dynamic SQL may
   bool varies = false;              ///< its result has a random value or the time
+  bool uses_start_time = false;     ///< of its transaction, as now() does
   std::size_t end = 0;              ///< of its text, before a last semicolon and comments
   std::set<std::string> names;
+  /// The names in its conditions, except where an equal time acts like an earlier one, as in `ends_at > now()`.
+  std::set<std::string> tested;
   std::set<std::string> functions;
   std::vector<Source> sources;
   std::vector<SqlWrite> writes;

@@ -15,6 +15,8 @@ struct SqlEffects {
   bool is_checked = false;    ///< a CHECK constraint tests a value that it stores, other than by a relative change
   bool varies = false;        ///< see SqlShape
   bool is_lockable = false;   ///< a locking clause would lock all rows that its result depends on
+  /// It would behave differently in the transaction of another step, because it tests that transaction's time or id.
+  bool tests_its_transaction = false;
   bool may_see_resources = true;
   std::set<std::string> reads{};
   std::set<std::string> unlocked{};  ///< those that it reads at least once without SqlShape::Source::is_locked

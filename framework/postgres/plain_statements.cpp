@@ -52,19 +52,6 @@ bool only_adds_rows(const SqlShape* body) {
   return !body->locks_rows && std::ranges::all_of(body->writes, inserts) && std::ranges::none_of(forbidden, has_word);
 }
 
-/// It would behave differently beside the SQL of another step. Equal notifications of one transaction merge, and a
-/// history trigger often keeps one row for each transaction.
-bool counts_on_its_transaction(const SqlShape& text) {
-  return std::ranges::any_of(text.names, [](const std::string& word) {
-    return word == "notify" || word == "xmin" || word.starts_with("txid_current") ||
-           word.starts_with("pg_current_xact_id");
-  });
-}
-
-/// Of the body of a trigger or function. Its key may have the time or the id of the transaction, even as a column's
-/// default, and the rows of two steps would then silently become one.
-bool resolves_conflicts(const SqlShape* body) { return body->names.contains("conflict"); }
-
 }  // namespace
 
 SqlEffects PlainStatements::inspect(std::string_view statement, bool may_connect) {
@@ -89,17 +76,17 @@ SqlEffects PlainStatements::inspect(std::string_view statement, bool may_connect
   };
   std::erase_if(suspended_, [](const auto& table) { return table.second <= std::chrono::steady_clock::now(); });
   const bool has_harmless_bodies = !effects.may_see_resources && std::ranges::all_of(bodies, only_adds_rows);
-  const bool may_merge_rows = std::ranges::any_of(bodies, resolves_conflicts);
   const bool reads_or_writes = shape.returns_rows || !shape.writes.empty();
   bodies.push_back(&shape);
-  effects.is_contained =
-      reads_or_writes && !may_merge_rows && std::ranges::all_of(bodies, [&](const auto* text) {
-        return !text->may_change_session && !counts_on_its_transaction(*text) && lacks(*text, Reason::writes);
-      });
+  const auto leaves_nothing = [&](const SqlShape* text) {
+    return !text->may_change_session && lacks(*text, Reason::writes);
+  };
+  const bool may_share = !effects.tests_its_transaction;
+  effects.is_contained = reads_or_writes && may_share && std::ranges::all_of(bodies, leaves_nothing);
   // A batch can send a write for its step if no trigger fires, or if the step's code need not wait for the trigger.
   const bool is_plain_write = lacks(shape, Reason::trigger) || (effects.is_contained && has_harmless_bodies);
   const bool is_plain_query = shape.kind == SqlShape::Kind::query && lacks(shape, Reason::queries);
-  effects.is_plain = writes ? is_plain_write : is_plain_query;
+  effects.is_plain = writes ? may_share && is_plain_write : is_plain_query;
   effects.is_suspended = writes && effects.is_plain && suspended_.contains(shape.writes.front().table);
   effects.is_plain &= !effects.is_suspended;
   for (const auto* text : bodies)

@@ -3,6 +3,7 @@
 #include "core/sql_tokens.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 namespace quadrille::postgres {
@@ -20,6 +21,16 @@ WITH functions AS (
 ), checked AS (
   SELECT attrelid, attname FROM checks JOIN pg_catalog.pg_attribute ON attrelid = conrelid AND attnum = ANY (conkey)
   UNION SELECT attrelid, attname FROM checks JOIN pg_catalog.pg_attribute ON atttypid = contypid WHERE attrelid >= 16384
+), columns AS (
+  SELECT attrelid, attnum, attname, typcategory IN ('D', 'R') AND atttypid <> 'date'::regtype AS is_time,
+    coalesce(adbin::text, '') AS value
+  FROM pg_catalog.pg_attribute JOIN pg_catalog.pg_type t ON t.oid = atttypid
+    LEFT JOIN pg_catalog.pg_attrdef ON adrelid = attrelid AND adnum = attnum WHERE attrelid >= 16384 AND attnum > 0
+), stamps AS (
+  -- These are now(), transaction_timestamp(), txid_current(), pg_current_xact_id(), and CURRENT_TIMESTAMP with its
+  -- variants. A function of the user's that returns a time may call one of them.
+  SELECT *, value ~ ':funcid (1299|2647|2943|5059) |SQLVALUEFUNCTION :op [1-8] ' OR (is_time AND value ~ ':funcid \d{5}')
+    AS is_default FROM columns
 ), uses (name, used) AS (
   SELECT relname, refobjid FROM views JOIN pg_catalog.pg_depend ON classid = 'pg_rewrite'::regclass AND objid = oid
   UNION SELECT proname, refobjid FROM functions JOIN pg_catalog.pg_depend ON classid = 'pg_proc'::regclass AND objid = oid
@@ -40,6 +51,12 @@ UNION ALL SELECT relname, 'varies', '' FROM views WHERE ev_action::text ~ ':func
 -- A constraint of a partition also tests what is written to its parent.
 UNION ALL SELECT relname, 'checked', attname::text FROM checked LEFT JOIN pg_catalog.pg_inherits ON inhrelid = attrelid
   JOIN pg_catalog.pg_class c ON c.oid = ANY (ARRAY[attrelid, inhparent]) WHERE relnamespace <> 'quadrille'::regnamespace
+UNION ALL SELECT DISTINCT relname, concat('stamp', CASE WHEN is_default THEN ' default' END, (
+    SELECT ' key' FROM pg_catalog.pg_index WHERE indrelid = attrelid AND (indisunique OR indisexclusion)
+      AND (attnum = ANY (indkey) OR indexprs::text ~ concat(':varattno ', attnum, ' ')) LIMIT 1)), attname::text
+  FROM stamps LEFT JOIN pg_catalog.pg_inherits ON inhrelid = attrelid
+  JOIN pg_catalog.pg_class c ON c.oid = ANY (ARRAY[attrelid, inhparent])
+  WHERE (is_time OR is_default) AND relkind IN ('r', 'p') AND relnamespace <> 'quadrille'::regnamespace
 UNION ALL SELECT DISTINCT proname, '', '' FROM pg_catalog.pg_proc WHERE prokind = 'a')";
 
 TableUses::TableUses(const Rows& catalog) {
@@ -51,6 +68,9 @@ TableUses::TableUses(const Rows& catalog) {
     if (kind == "function") definition.functions.push_back(catalog.text(i, 2));
     if (kind == "trigger") definition.triggers.push_back(catalog.text(i, 2));
     if (kind == "checked") definition.checked_columns.push_back(catalog.text(i, 2));
+    if (kind.starts_with("stamp"))
+      definition.stamps.push_back(
+          {.column = catalog.text(i, 2), .is_default = kind.contains("default"), .is_in_key = kind.contains("key")});
     definition.varies |= kind == "varies";
     definition.hides_rows |= kind.empty();
   }
@@ -61,6 +81,7 @@ struct TableUses::Walk {
   SqlEffects& effects;
   std::vector<const SqlShape*>& bodies;
   std::set<std::string> called{};
+  std::set<const Definition*> tables{};  ///< that it reads or writes, also in a trigger
   bool is_in_trigger = false;  ///< whose reads do not reach the step
 
   [[nodiscard]] const Definition& of(const std::string& name) const {
@@ -79,6 +100,7 @@ struct TableUses::Walk {
   }
   void read(const std::string& table, bool locks = false) {
     effects.may_see_resources |= table == "quantities" || table == "holds";
+    tables.insert(&of(table));
     if (!is_in_trigger) effects.reads.insert(table);
     locks |= is_in_trigger;
     if (!(locks ? called.insert("locks " + table) : effects.unlocked.insert(table)).second) return;
@@ -110,10 +132,36 @@ struct TableUses::Walk {
     effects.is_checked |= stores_checked_value(one);
     effects.may_see_resources |= one.table == "quantities" || one.table == "holds";
     if (!effects.writes.insert(one).second) return;
+    tables.insert(&of(one.table));
     for (const auto& base : of(one.table).bases) write({base, one.kind, one.name});
     const bool was_in_trigger = std::exchange(is_in_trigger, true);
     for (const auto& trigger : of(one.table).triggers) call(trigger);
     is_in_trigger = was_in_trigger;
+  }
+
+  [[nodiscard]] bool in_any_text(const auto& holds) const {
+    return holds(effects.shape) || std::ranges::any_of(bodies, [&](const SqlShape* body) { return holds(*body); });
+  }
+  [[nodiscard]] bool has_any(std::initializer_list<const char*> words) const {
+    return std::ranges::any_of(words, [this](const char* word) {
+      return in_any_text([word](const SqlShape& text) { return text.names.contains(word); });
+    });
+  }
+  /// A condition tests a column, and so does a key if its conflicts are resolved. With a key on `now()`, ON CONFLICT
+  /// would make one row of the rows of two orders.
+  [[nodiscard]] bool tests(const Stamp& stamp) const {
+    if (!stamp.is_default && !in_any_text(std::mem_fn(&SqlShape::uses_start_time))) return false;
+    if (stamp.is_in_key && has_any({"conflict", "exception"})) return true;
+    return in_any_text([&](const SqlShape& text) { return text.tested.contains(stamp.column); });
+  }
+  [[nodiscard]] bool tests_its_transaction() const {
+    // Equal notifications of one transaction merge, and a history often keeps one row for each transaction.
+    if (has_any({"notify", "xmin", "txid_current", "txid_current_if_assigned", "pg_current_xact_id",
+                 "pg_current_xact_id_if_assigned"}))
+      return true;
+    return std::ranges::any_of(tables, [this](const Definition* table) {
+      return std::ranges::any_of(table->stamps, [this](const Stamp& stamp) { return tests(stamp); });
+    });
   }
 };
 
@@ -126,6 +174,7 @@ SqlEffects TableUses::effects_of(std::string_view statement, std::vector<const S
     const SqlTokens tokens(statement);
     for (std::size_t i = 0; i < tokens.size(); ++i) walk.run(shape_of(tokens[i].value));
   }
+  effects.tests_its_transaction = walk.tests_its_transaction();
   return effects;
 }
 

@@ -19,6 +19,12 @@ class TableUses {
   [[nodiscard]] SqlEffects effects_of(std::string_view statement, std::vector<const SqlShape*>& bodies) const;
 
  private:
+  /// A column that may hold the start time or the id of a transaction.
+  struct Stamp {
+    std::string column;
+    bool is_default = false;  ///< otherwise only a statement can store that time in it
+    bool is_in_key = false;
+  };
   /// Of all relations and functions of one name, whatever their schemas.
   struct Definition {
     std::vector<SqlShape> bodies;
@@ -26,6 +32,7 @@ class TableUses {
     std::vector<std::string> functions;  ///< that a view calls
     std::vector<std::string> triggers;
     std::vector<std::string> checked_columns;  ///< by a CHECK constraint of the table or of a domain
+    std::vector<Stamp> stamps;
     bool varies = false;
     bool hides_rows = false;  ///< from a locking clause, as an aggregate or a view with a subquery does
   };

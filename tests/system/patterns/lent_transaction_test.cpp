@@ -22,19 +22,25 @@ class LentTransaction : public ScriptedSales {
   /// Whether runs meet depends on the machine, so this sells in rounds until they have.
   void sell_until(const std::function<bool()>& is_enough, const Code& code, int instances = 1) {
     constexpr int round = 24;
+    constexpr int single_sales = 3;
     Scripted service;
     service.on_charge = code;
     std::list<Runtime> runtimes;
     for (int instance = 0; instance < instances; ++instance)
       runtimes.emplace_front(service, settings_of(instance, embedded::free_port())).start();
     const auto end_of_patience = std::chrono::steady_clock::now() + std::chrono::seconds(100);
-    while (!is_enough()) {
-      ASSERT_LT(std::chrono::steady_clock::now(), end_of_patience);
+    const auto sell_together = [&](int count) {
       std::vector<std::jthread> clients;
-      for (const int end = sold_ + round; sold_ < end; ++sold_)
+      for (const int end = sold_ + count; sold_ < end; ++sold_)
         clients.emplace_back(
             [&runtime = *std::next(runtimes.begin(), sold_ % instances), sale = sold_] { submit(runtime, sale); });
-      ASSERT_TRUE(records("kiosk", "Charged|Declined", sold_)) << runtimes.front().failure();
+      return records("kiosk", "Charged|Declined", sold_);
+    };
+    while (!is_enough()) {
+      ASSERT_LT(std::chrono::steady_clock::now(), end_of_patience);
+      // A step borrows only if its last run was quick, and the last run of a round is its slowest.
+      for (int i = 0; i < single_sales; ++i) ASSERT_TRUE(sell_together(1)) << runtimes.front().failure();
+      ASSERT_TRUE(sell_together(round - single_sales)) << runtimes.front().failure();
     }
   }
 
@@ -84,16 +90,68 @@ TEST_F(LentTransaction, AHistoryWithOneRowForEachTransactionSeesEachStep) {
   EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM history"), sales);
 }
 
-TEST_F(LentTransaction, ATriggerThatMergesRowsByADefaultTimeSharesNoCommit) {
-  create(R"(CREATE TABLE history (at timestamptz PRIMARY KEY DEFAULT now(), sale int);
-            CREATE FUNCTION keep() RETURNS trigger LANGUAGE plpgsql AS
-              'BEGIN INSERT INTO history (sale) VALUES (NEW.id) ON CONFLICT DO NOTHING; RETURN NULL; END';
-            CREATE TRIGGER keep AFTER INSERT ON sales FOR EACH ROW EXECUTE FUNCTION keep())");
+TEST_F(LentTransaction, AnUpsertOnTheTimeOfItsTransactionKeepsEachStepsRow) {
+  create(
+      "CREATE TABLE history (at timestamptz DEFAULT now(), tx bigint DEFAULT txid_current(), sale int, UNIQUE (at, "
+      "tx))");
+  sell([](Step& step, int sale) {
+    const std::string upsert = "INSERT INTO history (sale) VALUES ($1) ON CONFLICT DO NOTHING";
+    step.query(sale % 2 == 0 ? upsert : upsert + " RETURNING sale", sale);
+    return true;
+  });
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM history"), sales);
+}
+
+TEST_F(LentTransaction, OnlySqlThatTestsTheTimeOrIdOfItsTransactionSharesNoCommit) {
+  create(R"(CREATE FUNCTION utc() RETURNS timestamp STABLE LANGUAGE sql AS $$SELECT now() AT TIME ZONE 'utc'$$;
+            CREATE TABLE by_default (id int, at timestamptz DEFAULT current_timestamp, PRIMARY KEY (id, at));
+            CREATE TABLE by_function (id int, at timestamp UNIQUE DEFAULT utc());
+            CREATE TABLE by_id (id int, tx xid8 DEFAULT pg_current_xact_id());
+            CREATE UNIQUE INDEX ON by_id ((tx::text));
+            CREATE TABLE by_value (id int, at timestamptz UNIQUE);
+            CREATE TABLE by_clock (id int, at timestamptz UNIQUE DEFAULT clock_timestamp());
+            CREATE TABLE by_day (day date PRIMARY KEY DEFAULT current_date, n int);
+            CREATE TABLE parts (id int, at timestamptz DEFAULT now()) PARTITION BY HASH (id);
+            CREATE TABLE part PARTITION OF parts (UNIQUE (at)) FOR VALUES WITH (MODULUS 1, REMAINDER 0);
+            CREATE VIEW recent AS SELECT * FROM by_default;
+            CREATE TABLE coupons (id int PRIMARY KEY, made timestamptz DEFAULT now(), used timestamptz, ends timestamptz);
+            CREATE FUNCTION merges() RETURNS trigger LANGUAGE plpgsql AS
+              'BEGIN INSERT INTO by_default VALUES (1); RETURN NULL; EXCEPTION WHEN others THEN RETURN NULL; END';
+            CREATE TRIGGER merges AFTER INSERT ON sales FOR EACH ROW EXECUTE FUNCTION merges();
+            CREATE FUNCTION once() RETURNS trigger LANGUAGE plpgsql AS 'DECLARE t timestamptz := now(); BEGIN
+              IF NOT EXISTS (SELECT FROM by_value WHERE at = t) THEN INSERT INTO by_value VALUES (1, t); END IF;
+              RETURN NULL; END';
+            CREATE TRIGGER once AFTER INSERT ON tally FOR EACH ROW EXECUTE FUNCTION once())");
   const auto store = postgres::connect({.url = system_->service_url("kiosk")});
-  const auto effects = store->inspect("INSERT INTO sales VALUES ($1)", true);
-  EXPECT_FALSE(effects.is_plain);
-  EXPECT_FALSE(effects.is_contained);
-  EXPECT_TRUE(store->inspect("INSERT INTO invoices VALUES ($1) ON CONFLICT DO NOTHING", true).is_plain);
+  for (const char* alone : {
+           "INSERT INTO by_default VALUES ($1) ON CONFLICT DO NOTHING",
+           "INSERT INTO by_function VALUES ($1) ON CONFLICT (at) DO UPDATE SET id = $1",
+           "INSERT INTO by_id VALUES ($1) ON CONFLICT DO NOTHING",
+           "INSERT INTO by_value VALUES ($1, pg_catalog.now()) ON CONFLICT DO NOTHING",
+           "INSERT INTO parts VALUES ($1) ON CONFLICT DO NOTHING",
+           "INSERT INTO recent VALUES ($1) ON CONFLICT DO NOTHING",
+           "INSERT INTO wallets VALUES (txid_current()) ON CONFLICT DO NOTHING",
+           "INSERT INTO coupons AS c VALUES ($1) ON CONFLICT (id) DO UPDATE SET used = $2 WHERE c.made < excluded.made",
+           "UPDATE coupons SET used = now() WHERE id IN (SELECT id FROM wallets ORDER BY n) AND used < now()",
+           "DELETE FROM coupons WHERE now() = used",
+           "INSERT INTO sales VALUES ($1)",
+           "INSERT INTO tally VALUES ($1)",
+       }) {
+    const auto effects = store->inspect(alone, true);
+    EXPECT_FALSE(effects.is_plain || effects.is_contained) << alone;
+  }
+  for (const char* shared : {
+           "INSERT INTO by_default VALUES ($1)",  // a conflict fails it, and it then runs alone
+           "INSERT INTO by_value VALUES ($1, $2) ON CONFLICT DO NOTHING",
+           "INSERT INTO by_clock VALUES ($1) ON CONFLICT DO NOTHING",
+           "INSERT INTO by_day (n) VALUES (1) ON CONFLICT (day) DO UPDATE SET n = by_day.n + 1",
+           "INSERT INTO invoices VALUES ($1) ON CONFLICT DO NOTHING",
+           "INSERT INTO coupons VALUES ($1) ON CONFLICT (id) DO UPDATE SET used = now()",
+           "UPDATE coupons SET used = now() WHERE id = $1 AND used IS NULL AND ends > now() AND made <= now()",
+       }) {
+    const auto effects = store->inspect(shared, true);
+    EXPECT_TRUE(effects.is_plain && effects.is_contained) << shared;
+  }
 }
 
 TEST_F(LentTransaction, ARunWithACaughtErrorOrManyDeferredWritesBorrowsNone) {
