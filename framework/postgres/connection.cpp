@@ -1,6 +1,5 @@
 #include "postgres/connection.hpp"
 
-#include "core/lower_case.hpp"
 #include "core/uuid.hpp"
 #include "ports/pipeline.hpp"
 #include "postgres/session_setup.hpp"
@@ -71,8 +70,7 @@ std::vector<Rows> Connection::exchange(std::span<const Command> commands) {
   const std::scoped_lock lock(mutex_);
   if (out_of_step_) throw lost(commands.back().doing());
   std::vector<bool> prepares;
-  std::string_view parsed;
-  for (const auto& command : commands) prepares.push_back(send(command, parsed));
+  for (const auto& command : commands) prepares.push_back(send(command));
   const auto* last = commands.back().doing();
   end_of_sending(last);
   for (; sent_off_ > 0; --sent_off_) {
@@ -110,8 +108,7 @@ void Connection::send_off(const Command& command) {
   // A pooler releases the server at the end of the transaction, even if further commands are already on their way.
   if (setup_.shared) return static_cast<void>(exchange(std::span(&command, 1)));
   const std::scoped_lock lock(mutex_);
-  std::string_view parsed;
-  send(command, parsed);
+  send(command);
   end_of_sending(command.doing());
   ++sent_off_;
 }
@@ -124,7 +121,7 @@ const Statement* Connection::statement_of(const Command& command) {
   return &statement;
 }
 
-bool Connection::send(const Command& command, std::string_view& parsed) {
+bool Connection::send(const Command& command) {
   std::vector<const char*> values;
   std::vector<int> lengths;
   std::vector<int> formats;
@@ -137,15 +134,8 @@ bool Connection::send(const Command& command, std::string_view& parsed) {
   const auto* statement = statement_of(command);
   if (statement == nullptr) {
     const char* text = command.statement == nullptr ? command.text.c_str() : command.statement->text;
-    // The steps of a batch mostly send the same statement, which the server then parses once and soon stops planning.
-    // A plan for any values cannot find the partial index of ON CONFLICT ... WHERE kind = $2.
-    const bool is_parsed = count > 0 && parsed == text && !lower_case(text).contains("conflict");
-    parsed = text;
-    auto* handle = handle_.get();
-    const int sent =
-        is_parsed ? PQsendQueryPrepared(handle, "", count, values.data(), lengths.data(), formats.data(), 0)
-                  : PQsendQueryParams(handle, text, count, nullptr, values.data(), lengths.data(), formats.data(), 0);
-    if (sent != 1) throw lost(command.doing());
+    if (PQsendQueryParams(handle_.get(), text, count, nullptr, values.data(), lengths.data(), formats.data(), 0) != 1)
+      throw lost(command.doing());
     return false;
   }
   const auto [entry, prepares] = prepared_.try_emplace(statement);

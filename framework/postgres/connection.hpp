@@ -77,8 +77,8 @@ class Connection {
   };
   /// Null if the command is not prepared.
   [[nodiscard]] const Statement* statement_of(const Command& command);
-  /// True when it asks for its preparation, too: two answers. `parsed` is the text of the server's unnamed statement.
-  bool send(const Command& command, std::string_view& parsed);
+  /// True when it asks for its preparation, too: two answers.
+  bool send(const Command& command);
   void end_of_sending(const char* doing);
   [[nodiscard]] Rows next_result();
   [[nodiscard]] Answer receive(const char* doing, bool of_step = false);
