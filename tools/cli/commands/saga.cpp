@@ -397,7 +397,9 @@ void add_resolve(CLI::App& saga, const std::shared_ptr<SagaOptions>& options, in
   command->add_option("--payload", options->payload_file, "JSON file with the event's fields that its trigger does not have")
       ->check(CLI::ExistingFile)
       ->needs(event);
-  command->add_option("--as", options->act.outcome, "Outcome of a STUCK saga without a parked message: COMPLETED or CANCELLED")
+  command
+      ->add_option("--as", options->act.outcome,
+                   "Outcome of a stuck or idle saga without a parked message: COMPLETED or CANCELLED")
       ->check(CLI::IsMember({"COMPLETED", "CANCELLED"}))
       ->excludes(event);
   command->callback([options, event, &exit_code] {
