@@ -1,5 +1,7 @@
 #include "runtime/engine/deferred_changes.hpp"
 
+#include "ports/pipeline.hpp"
+
 namespace quadrille::runtime {
 namespace {
 
