@@ -123,21 +123,32 @@ void add_lock(const SqlTokens& tokens, std::size_t clause, SqlShape& shape) {
                         is_in_scope(tokens, source.token, clause);
 }
 
-/// Whether the name at `at` begins a test like `used_at IS NULL`, `ends_at > now()` or `begins_at <= now()`.
-bool ignores_equal_times(const SqlTokens& tokens, std::size_t at) {
-  const auto& next = tokens[at + 1];
-  if (next.is("is")) return tokens[at + 2].is("null") || tokens[at + 3].is("null");
-  if (next.is(">")) return is_start_time(tokens[at + 2]);
-  return next.is("<") && tokens[at + 2].is("=") && is_start_time(tokens[at + 3]);
+/// Whether the token at `at` ends an operator that tests for equality, and no constant or parameter follows.
+bool is_equality(const SqlTokens& tokens, std::size_t at) {
+  if (tokens[at + 1].kind == SqlToken::Kind::literal) return false;
+  if (tokens[at].is("=")) return !tokens[at - 1].is_any({"<", ">"});
+  return tokens[at].is_any({"in", "distinct"}) || (tokens[at].is(">") && tokens[at - 1].is("<"));
 }
 
-void add_tested(const SqlTokens& tokens, SqlShape& shape) {
+/// Adds the names on both sides of the operator at `at`.
+void add_operands(const SqlTokens& tokens, std::size_t at, SqlShape& shape) {
+  const auto is_operand = [&](std::size_t i) {
+    return i < tokens.size() && tokens[i].depth >= tokens[at].depth &&
+           !tokens[i].is_any({"and", "or", "where", "on", "if", "when", "then", "order", "returning", "set", ";"});
+  };
+  auto first = at;
+  while (is_operand(first - 1)) --first;
+  for (auto i = first; is_operand(i); ++i)
+    if (tokens[i].is_name()) shape.equated.insert(tokens[i].value);
+}
+
+void add_equated(const SqlTokens& tokens, SqlShape& shape) {
   std::optional<int> depth;  // of the outermost condition around the token
   for (std::size_t i = 0; i < tokens.size(); ++i) {
     const auto& token = tokens[i];
     const bool ends_clause = token.depth == depth && token.is_any({";", "then", "set", "returning", "order"});
     if (token.depth < depth || ends_clause) depth.reset();
-    if (depth && token.is_name() && !ignores_equal_times(tokens, i)) shape.tested.insert(token.value);
+    if (depth && is_equality(tokens, i)) add_operands(tokens, i, shape);
     if (!depth && token.is_any({"where", "on", "having", "if", "elsif", "case", "when", "while"})) depth = token.depth;
   }
 }
@@ -173,7 +184,7 @@ SqlShape shape_of(std::string_view statement) {
     if (token.is_any({"select", "where", "return"})) is_in_where = token.is("where");
   }
   add_sources(tokens, shape);
-  add_tested(tokens, shape);
+  add_equated(tokens, shape);
   for (std::size_t i = 0; i < size; ++i)
     if (tokens[i].is("for") && tokens[i + 1].is_any({"update", "no", "share"})) add_lock(tokens, i, shape);
   const auto has = [&](std::initializer_list<std::string_view> wanted) {

@@ -50,8 +50,7 @@ struct SqlShape {
   bool uses_start_time = false;     ///< of its transaction, as now() does
   std::size_t end = 0;              ///< of its text, before a last semicolon and comments
   std::set<std::string> names;
-  /// The names in its conditions, except where an equal time acts like an earlier one, as in `ends_at > now()`.
-  std::set<std::string> tested;
+  std::set<std::string> equated;  ///< the names in conditions like `a = b` and `a IN (...)`, but not `a = $1`
   std::set<std::string> functions;
   std::vector<Source> sources;
   std::vector<SqlWrite> writes;

@@ -15,8 +15,10 @@ struct SqlEffects {
   bool is_checked = false;    ///< a CHECK constraint tests a value that it stores, other than by a relative change
   bool varies = false;        ///< see SqlShape
   bool is_lockable = false;   ///< a locking clause would lock all rows that its result depends on
-  /// It would behave differently in the transaction of another step, because it tests that transaction's time or id.
-  bool tests_its_transaction = false;
+  // All steps that share a transaction see the same start time, now(), and the same transaction id.
+  bool uses_start_time = false;  ///< itself or as a column's default
+  bool equates_times = false;    ///< it tests a column for equality that may hold such a value
+  bool needs_own_time = false;   ///< the same with a value that is not a parameter, or it reads the id
   bool may_see_resources = true;
   std::set<std::string> reads{};
   std::set<std::string> unlocked{};  ///< those that it reads at least once without SqlShape::Source::is_locked

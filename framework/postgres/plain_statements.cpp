@@ -81,12 +81,13 @@ SqlEffects PlainStatements::inspect(std::string_view statement, bool may_connect
   const auto leaves_nothing = [&](const SqlShape* text) {
     return !text->may_change_session && lacks(*text, Reason::writes);
   };
-  const bool may_share = !effects.tests_its_transaction;
-  effects.is_contained = reads_or_writes && may_share && std::ranges::all_of(bodies, leaves_nothing);
+  // A step with an open transaction can read its time, and pass that as a parameter.
+  const bool ignores_equal_times = !effects.needs_own_time && !effects.equates_times;
+  effects.is_contained = reads_or_writes && ignores_equal_times && std::ranges::all_of(bodies, leaves_nothing);
   // A batch can send a write for its step if no trigger fires, or if the step's code need not wait for the trigger.
   const bool is_plain_write = lacks(shape, Reason::trigger) || (effects.is_contained && has_harmless_bodies);
   const bool is_plain_query = shape.kind == SqlShape::Kind::query && lacks(shape, Reason::queries);
-  effects.is_plain = writes ? may_share && is_plain_write : is_plain_query;
+  effects.is_plain = writes ? is_plain_write && !effects.needs_own_time : is_plain_query;
   effects.is_suspended = writes && effects.is_plain && suspended_.contains(shape.writes.front().table);
   effects.is_plain &= !effects.is_suspended;
   for (const auto* text : bodies)

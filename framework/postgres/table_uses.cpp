@@ -147,21 +147,25 @@ struct TableUses::Walk {
       return in_any_text([word](const SqlShape& text) { return text.names.contains(word); });
     });
   }
-  /// A condition tests a column, and so does a key if its conflicts are resolved. With a key on `now()`, ON CONFLICT
-  /// would make one row of the rows of two orders.
-  [[nodiscard]] bool tests(const Stamp& stamp) const {
-    if (!stamp.is_default && !in_any_text(std::mem_fn(&SqlShape::uses_start_time))) return false;
+  /// A key tests its columns too. If it has `now()`, ON CONFLICT would make one row of the rows of two orders.
+  [[nodiscard]] bool equates(const Stamp& stamp) const {
     if (stamp.is_in_key && has_any({"conflict", "exception"})) return true;
-    return in_any_text([&](const SqlShape& text) { return text.tested.contains(stamp.column); });
+    return in_any_text([&](const SqlShape& text) { return text.equated.contains(stamp.column); });
   }
-  [[nodiscard]] bool tests_its_transaction() const {
+  void note_times() {
+    const auto& shape = effects.shape;
+    const bool has_only_parameters = bodies.empty() && shape.sources.empty() && !shape.uses_start_time;
+    effects.uses_start_time = in_any_text(std::mem_fn(&SqlShape::uses_start_time));
     // Equal notifications of one transaction merge, and a history often keeps one row for each transaction.
-    if (has_any({"notify", "xmin", "txid_current", "txid_current_if_assigned", "pg_current_xact_id",
-                 "pg_current_xact_id_if_assigned"}))
-      return true;
-    return std::ranges::any_of(tables, [this](const Definition* table) {
-      return std::ranges::any_of(table->stamps, [this](const Stamp& stamp) { return tests(stamp); });
-    });
+    effects.needs_own_time = has_any({"notify", "xmin", "txid_current", "txid_current_if_assigned",
+                                      "pg_current_xact_id", "pg_current_xact_id_if_assigned"});
+    for (const auto* table : tables)
+      for (const auto& stamp : table->stamps) {
+        effects.uses_start_time |= stamp.is_default && has_any({"insert", "default"});
+        if (!equates(stamp)) continue;
+        effects.equates_times = true;
+        effects.needs_own_time |= stamp.is_default || !has_only_parameters;
+      }
   }
 };
 
@@ -174,7 +178,7 @@ SqlEffects TableUses::effects_of(std::string_view statement, std::vector<const S
     const SqlTokens tokens(statement);
     for (std::size_t i = 0; i < tokens.size(); ++i) walk.run(shape_of(tokens[i].value));
   }
-  effects.tests_its_transaction = walk.tests_its_transaction();
+  walk.note_times();
   return effects;
 }
 

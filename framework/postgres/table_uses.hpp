@@ -22,7 +22,7 @@ class TableUses {
   /// A column that may hold the start time or the id of a transaction.
   struct Stamp {
     std::string column;
-    bool is_default = false;  ///< otherwise only a statement can store that time in it
+    bool is_default = false;  ///< it gets that value if an INSERT gives none
     bool is_in_key = false;
   };
   /// Of all relations and functions of one name, whatever their schemas.

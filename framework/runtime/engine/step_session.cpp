@@ -331,6 +331,8 @@ std::vector<SqlRow> StepSession::sql(std::string_view text, std::span<const std:
     if (defer_undo()) return {};
   }
   auto statement = inspect(text, parameters);
+  // The second payment of an account must get a later now() than the first, so it waits for that one's commit.
+  if (terms_.follows_sql && statement.effects.uses_start_time) restart(Rerun::chain);
   if (may_borrow_connection(statement.effects))
     if (auto rows = query_alone(statement)) {
       statement.rows = *rows;
@@ -453,7 +455,7 @@ const char* StepSession::why_not_deferred(const SqlEffects& statement) const {
   if (shape.kind == SqlShape::Kind::query && has_deferred_sql_) return "query_after_write";
   if (shape.returns_rows && !shape.writes.empty() && !may_assume_row) return "returning";
   if (shape.kind == SqlShape::Kind::other && !may_assume_row) return "other_statement";
-  if (statement.tests_its_transaction) return "transaction_time";
+  if (statement.needs_own_time) return "transaction_time";
   if (statement.is_suspended) return "slow_table";
   if (!statement.is_plain || shape.kind == SqlShape::Kind::query) return "trigger_or_function";
   if (statement.is_checked) return "check_constraint";  // the code after it may rely on the constraint

@@ -102,6 +102,38 @@ TEST_F(LentTransaction, AnUpsertOnTheTimeOfItsTransactionKeepsEachStepsRow) {
   EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM history"), sales);
 }
 
+TEST_F(LentTransaction, EachStepOfAnAggregateGetsALaterTimeThanTheOneBefore) {
+  create(R"(CREATE TABLE ledger (balance int, at timestamptz DEFAULT now()); INSERT INTO ledger VALUES (0);
+            CREATE TABLE visits (at timestamptz))");
+  struct Returns : Scripted {
+    kiosk::Returned take_back(const kiosk::ReturnItem& item, Step& step) override {
+      step.query(item.id() == "by default"
+                     ? "INSERT INTO ledger SELECT balance + 1 FROM ledger ORDER BY at DESC LIMIT 1"
+                     : "INSERT INTO visits VALUES (now())");
+      return {};
+    }
+  } service;
+  Runtime runtime(service, settings_of(0, embedded::free_port()));
+  runtime.start();
+  constexpr int steps = 30;
+  for (const std::string id : {"by default", "by call"}) {
+    std::vector<std::jthread> clients;
+    for (int n = 0; n < steps; ++n)
+      clients.emplace_back([&, n] {
+        EXPECT_TRUE(eventually([&] {
+          try {
+            runtime.submit("TakeBack", make<kiosk::ReturnItem>("id: '" + id + "'"), id + std::to_string(n));
+            return true;
+          } catch (const CommandRefused&) {
+            return false;
+          }
+        }));
+      });
+  }
+  EXPECT_EQ(sql("kiosk", "SELECT max(balance) FROM ledger"), steps);
+  EXPECT_EQ(sql("kiosk", "SELECT count(DISTINCT at) FROM visits"), steps);
+}
+
 TEST_F(LentTransaction, OnlySqlThatTestsTheTimeOrIdOfItsTransactionSharesNoCommit) {
   create(R"(CREATE FUNCTION utc() RETURNS timestamp STABLE LANGUAGE sql AS $$SELECT now() AT TIME ZONE 'utc'$$;
             CREATE TABLE by_default (id int, at timestamptz DEFAULT current_timestamp, PRIMARY KEY (id, at));
@@ -131,8 +163,9 @@ TEST_F(LentTransaction, OnlySqlThatTestsTheTimeOrIdOfItsTransactionSharesNoCommi
            "INSERT INTO parts VALUES ($1) ON CONFLICT DO NOTHING",
            "INSERT INTO recent VALUES ($1) ON CONFLICT DO NOTHING",
            "INSERT INTO wallets VALUES (txid_current()) ON CONFLICT DO NOTHING",
-           "INSERT INTO coupons AS c VALUES ($1) ON CONFLICT (id) DO UPDATE SET used = $2 WHERE c.made < excluded.made",
-           "UPDATE coupons SET used = now() WHERE id IN (SELECT id FROM wallets ORDER BY n) AND used < now()",
+           "INSERT INTO by_value SELECT id, used FROM coupons WHERE id = $1 ON CONFLICT DO NOTHING",
+           "UPDATE coupons SET id = $1 WHERE id IN (SELECT id FROM wallets ORDER BY n) AND used <> now()",
+           "UPDATE by_value SET id = id + 1 WHERE id = $1 AND at = (SELECT max(at) FROM by_value WHERE id = $1)",
            "DELETE FROM coupons WHERE now() = used",
            "INSERT INTO sales VALUES ($1)",
            "INSERT INTO tally VALUES ($1)",
@@ -142,8 +175,10 @@ TEST_F(LentTransaction, OnlySqlThatTestsTheTimeOrIdOfItsTransactionSharesNoCommi
   }
   for (const char* shared : {
            "INSERT INTO by_default VALUES ($1)",  // a conflict fails it, and it then runs alone
-           "INSERT INTO by_value VALUES ($1, $2) ON CONFLICT DO NOTHING",
-           "INSERT INTO by_clock VALUES ($1) ON CONFLICT DO NOTHING",
+           "INSERT INTO by_clock VALUES ($1)",
+           "UPDATE coupons SET used = now() WHERE ends = $1 AND now() BETWEEN made AND ends",
+           "DELETE FROM coupons WHERE id IN (SELECT id FROM coupons WHERE ends < now() OR made >= now() - "
+           "$1::interval)",
            "INSERT INTO by_day (n) VALUES (1) ON CONFLICT (day) DO UPDATE SET n = by_day.n + 1",
            "INSERT INTO invoices VALUES ($1) ON CONFLICT DO NOTHING",
            "INSERT INTO coupons VALUES ($1) ON CONFLICT (id) DO UPDATE SET used = now()",
@@ -152,6 +187,9 @@ TEST_F(LentTransaction, OnlySqlThatTestsTheTimeOrIdOfItsTransactionSharesNoCommi
     const auto effects = store->inspect(shared, true);
     EXPECT_TRUE(effects.is_plain && effects.is_contained) << shared;
   }
+  const auto with_parameter = store->inspect("INSERT INTO by_value VALUES ($1, $2) ON CONFLICT DO NOTHING", true);
+  EXPECT_TRUE(with_parameter.is_plain);
+  EXPECT_FALSE(with_parameter.is_contained);
 }
 
 TEST_F(LentTransaction, ARunWithACaughtErrorOrManyDeferredWritesBorrowsNone) {
