@@ -82,7 +82,7 @@ struct TableUses::Walk {
   std::vector<const SqlShape*>& bodies;
   std::set<std::string> called{};
   std::set<const Definition*> tables{};  ///< that it reads or writes, also in a trigger
-  bool is_in_trigger = false;  ///< whose reads do not reach the step
+  bool is_in_trigger = false;            ///< whose reads do not reach the step
 
   [[nodiscard]] const Definition& of(const std::string& name) const {
     static const Definition none;
