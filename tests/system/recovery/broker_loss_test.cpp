@@ -193,6 +193,8 @@ TEST_F(BrokerLoss, PublishersSendEventsAgainThatHaveExpiredUnread) {
   await_checkpoints();
   halt("till");
   sell(5);
+  // A publisher that starts sends the events after its checkpoint again, even if no subscriber asks for them.
+  ASSERT_TRUE(in_time([&] { return count("checkpoints WHERE published >= 8", "desk") > 0; }));
   edit_stream({{"max_age", 1'000'000'000}, {"duplicate_window", 1'000'000'000}});
   ASSERT_TRUE(in_time([&] { return nats("STREAM.INFO.EVT")["state"]["messages"] == 0; }));
   edit_stream({{"max_age", 0}});

@@ -168,7 +168,7 @@ std::set<std::string> play(Roles& roles, std::uint64_t seed, bool catches_up) {
 TEST(PendingWork, NoTimerOvertakesAnEarlierMessageAndNoNoticeIsLost) {
   Roles roles;
   const char* given = std::getenv("QUADRILLE_SEEDS");
-  for (std::uint64_t seed = 1; seed <= (given == nullptr ? 12 : std::stoull(given)); ++seed)
+  for (std::uint64_t seed = 1; seed <= (given == nullptr ? 40 : std::stoull(given)); ++seed)
     EXPECT_THAT(play(roles, seed, true), ::testing::IsEmpty()) << "seed " << seed;
 }
 
