@@ -146,7 +146,8 @@ class ReadGuard {
   [[nodiscard]] const std::set<std::string>& turns() const { return turns_; }
   /// After a lock timeout: the statement that has waited with a turn. The next run waits for it first, without one.
   [[nodiscard]] std::optional<SqlCommand> blocked() const {
-    return has_turn_ && control_of(last_sent_.text) == SqlControl::none ? last_sent_ : terms_.blocked;
+    const bool is_statement = !last_sent_.text.empty() && control_of(last_sent_.text) == SqlControl::none;
+    return has_turn_ && is_statement ? last_sent_ : terms_.blocked;
   }
 
  private:

@@ -276,6 +276,12 @@ TEST_F(GuardedSql, AfterALockTimeoutItWaitsWithoutATurnAndAvoidsRowsOfOtherAppli
   EXPECT_EQ(first({lookup, update}, {.has_outside_writer = true}), "outside turn snapshot targets select SEND");
 }
 
+TEST_F(GuardedSql, ARunThatHasWaitedOnlyForItsFirstTurnLeavesNoStatementToWaitFor) {
+  terms_ = {.has_waited = true, .first_turns = {"funds"}};
+  first({});
+  EXPECT_EQ(guard_->blocked(), std::nullopt);
+}
+
 TEST_F(GuardedSql, AfterACallItChecksOnlyWhatProvesALostUpdate) {
   EXPECT_EQ(first({lookup, "call", update}), "lock SEND");
   EXPECT_EQ(first({lookup, "call", adjust}), "SEND");
