@@ -50,7 +50,7 @@ struct SqlShape {
   bool uses_start_time = false;     ///< of its transaction, as now() does
   std::size_t end = 0;              ///< of its text, before a last semicolon and comments
   std::set<std::string> names;
-  std::set<std::string> equated;  ///< the names in conditions like `a = b` and `a IN (...)`, but not `a = $1`
+  std::set<std::string> equated;  ///< the names in ORDER BY and in conditions like `a = b`, but not `a = $1`
   std::set<std::string> functions;
   std::vector<Source> sources;
   std::vector<SqlWrite> writes;

@@ -167,6 +167,8 @@ TEST_F(LentTransaction, OnlySqlThatTestsTheTimeOrIdOfItsTransactionSharesNoCommi
            "UPDATE coupons SET id = $1 WHERE id IN (SELECT id FROM wallets ORDER BY n) AND used <> now()",
            "UPDATE by_value SET id = id + 1 WHERE id = $1 AND at = (SELECT max(at) FROM by_value WHERE id = $1)",
            "DELETE FROM coupons WHERE now() = used",
+           "INSERT INTO by_default SELECT id + 1 FROM by_default ORDER BY at DESC LIMIT 1",
+           "SELECT id FROM coupons c ORDER BY ends IS NULL, c.made DESC LIMIT 1 FOR UPDATE",
            "INSERT INTO sales VALUES ($1)",
            "INSERT INTO tally VALUES ($1)",
        }) {
@@ -190,6 +192,10 @@ TEST_F(LentTransaction, OnlySqlThatTestsTheTimeOrIdOfItsTransactionSharesNoCommi
   const auto with_parameter = store->inspect("INSERT INTO by_value VALUES ($1, $2) ON CONFLICT DO NOTHING", true);
   EXPECT_TRUE(with_parameter.is_plain);
   EXPECT_FALSE(with_parameter.is_contained);
+  const auto latest = store->inspect("SELECT id FROM by_default ORDER BY at DESC LIMIT 1", true);
+  EXPECT_TRUE(latest.is_plain);
+  EXPECT_FALSE(latest.is_contained);
+  EXPECT_TRUE(store->inspect("SELECT made FROM coupons ORDER BY id LIMIT 1 FOR UPDATE", true).is_contained);
 }
 
 TEST_F(LentTransaction, ARunWithACaughtErrorOrManyDeferredWritesBorrowsNone) {
