@@ -31,12 +31,33 @@ bool is_time_value(const SqlTokens& tokens, std::size_t at) {
   return is_sql_time(tokens[at]);
 }
 
-/// Whether the assignment at `at` is like `n = n + 1` or `changed_at = now()`.
+/// Whether the expression at `at` begins like `n + 1`, where `n` is the stored value of `column`.
+bool builds_on_column(const SqlTokens& tokens, std::size_t at, const SqlToken& column) {
+  if (tokens[at].is("excluded")) return false;  // that row has the values of the INSERT, and not the stored ones
+  const auto name = last_part(tokens, at);
+  const bool is_same_column = tokens[name].is_name() && tokens[name].value == column.value;
+  return is_same_column && tokens[name + 1].is_any({"+", "-", "*", "|"});
+}
+
+/// Whether the assignment at `at` is like `n = n + 1` or `changed_at = now()`. Neither stores a value that the step
+/// has read earlier, so neither can lose another step's update.
 bool is_adjustment(const SqlTokens& tokens, std::size_t at) {
-  const auto value = last_part(tokens, at + 2);
-  return tokens[at + 1].is("=") && (is_time_value(tokens, at + 2) ||
-                                    (tokens[value].is_name() && tokens[value].value == tokens[at].value &&
-                                     !tokens[at + 2].is("excluded") && tokens[value + 1].is_any({"+", "-", "*", "|"})));
+  if (!tokens[at + 1].is("=")) return false;
+  const auto value = at + 2;
+  return is_time_value(tokens, value) || builds_on_column(tokens, value, tokens[at]);
+}
+
+bool draws_new_value(const SqlToken& token) {
+  return token.is_any({"random", "nextval", "gen_random_uuid", "uuid_generate_v4", "uuidv4", "uuidv7"});
+}
+
+bool reads_clock(const SqlTokens& tokens, std::size_t at) {
+  const bool calls_age = tokens[at].is("age") && tokens[at + 1].is("(");  // a column may have that name too
+  return calls_age || is_sql_time(tokens[at]);
+}
+
+bool begins_order_by(const SqlTokens& tokens, std::size_t at) {
+  return tokens[at].is("order") && tokens[at + 1].is("by");
 }
 
 /// Adds the write whose verb is at `at`, if there is one.
@@ -157,7 +178,7 @@ void add_equated(const SqlTokens& tokens, SqlShape& shape) {
     const auto& token = tokens[i];
     const bool ends_clause = token.depth == depth && token.is_any({";", "then", "set", "returning", "order"});
     if (token.depth < depth || ends_clause) depth.reset();
-    if (token.is("order") && tokens[i + 1].is("by")) add_sort_keys(tokens, i, shape);
+    if (begins_order_by(tokens, i)) add_sort_keys(tokens, i, shape);
     if (depth && is_equality(tokens, i)) add_operands(tokens, i, shape);
     if (!depth && token.is_any({"where", "on", "having", "if", "elsif", "case", "when", "while"})) depth = token.depth;
   }
@@ -188,9 +209,10 @@ SqlShape shape_of(std::string_view statement) {
     shape.may_change_session |= token.is_any({"execute", "hold", "temp", "temporary", "pg_temp"}) ||
                                 (begins && token.is_any({"set", "reset", "create", "alter", "listen", "prepare", "call",
                                                          "do", "load", "discard"}));
-    shape.has_order_by |= token.is("order") && tokens[i + 1].is("by");
-    shape.varies |= token.is_any({"random", "nextval", "gen_random_uuid", "uuid_generate_v4", "uuidv4", "uuidv7"}) ||
-                    (!is_in_where && (is_sql_time(token) || (token.is("age") && tokens[i + 1].is("("))));
+    shape.has_order_by |= begins_order_by(tokens, i);
+    // A time in a WHERE clause only selects rows, so the query usually has the same result when it is repeated.
+    const bool may_return_time = !is_in_where && reads_clock(tokens, i);
+    shape.varies |= may_return_time || draws_new_value(token);
     if (token.is_any({"select", "where", "return"})) is_in_where = token.is("where");
   }
   add_sources(tokens, shape);
@@ -200,15 +222,19 @@ SqlShape shape_of(std::string_view statement) {
   const auto has = [&](std::initializer_list<std::string_view> wanted) {
     return std::ranges::any_of(wanted, [&](std::string_view word) { return words.contains(word); });
   };
-  const bool selects =
-      shape.verb == "select" || shape.verb == "with" || shape.verb == "values" || shape.verb == "table";
+  constexpr std::array query_verbs{"select", "with", "values", "table"};
+  const bool selects = std::ranges::contains(query_verbs, shape.verb);
   const bool writes = tokens[0].is_any({"insert", "update", "delete"}) && !shape.writes.empty();
   shape.returns_rows = selects || has({"returning"});
   shape.only_confirms = writes && tokens[size - 2].is("returning") && last == "1";
   if (writes && !shape.returns_rows) shape.kind = SqlShape::Kind::write;
-  if (selects && shape.writes.empty() && !shape.locks_rows && !has({"into"})) shape.kind = SqlShape::Kind::query;
-  shape.is_simple = words.count("select") + words.count("table") == 1 && !tokens[0].is_any({"with", "("}) &&
-                    !has({"group", "having", "over"}) && !tokens[1].is("distinct");
+  const bool changes_tables = !shape.writes.empty() || has({"into"});  // SELECT INTO creates one
+  const bool leaves_no_trace = !changes_tables && !shape.locks_rows;
+  if (selects && leaves_no_trace) shape.kind = SqlShape::Kind::query;
+  // A locking clause covers all rows behind a result only if there is one SELECT, and it does not combine rows.
+  const bool has_one_select = words.count("select") + words.count("table") == 1 && !tokens[0].is_any({"with", "("});
+  const bool combines_rows = has({"group", "having", "over"}) || tokens[1].is("distinct");
+  shape.is_simple = has_one_select && !combines_rows;
   return shape;
 }
 
@@ -221,8 +247,9 @@ SqlControl control_of(std::string_view statement) {
   if (first.is_any({"rollback", "abort"})) return is_followed_by("to") ? SqlControl::rollback_to : SqlControl::rollback;
   if (first.is("savepoint")) return SqlControl::savepoint;
   if (first.is("release")) return SqlControl::release;
-  if ((first.is("prepare") && tokens[1].is("transaction")) || (first.is("deallocate") && is_followed_by("all")))
-    return SqlControl::unsupported;
+  const bool prepares_commit = first.is("prepare") && tokens[1].is("transaction");    // the runtime commits the step
+  const bool drops_all_statements = first.is("deallocate") && is_followed_by("all");  // including the runtime's
+  if (prepares_commit || drops_all_statements) return SqlControl::unsupported;
   return first.is("prepare") ? SqlControl::prepare : SqlControl::none;
 }
 
