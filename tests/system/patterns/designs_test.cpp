@@ -1,3 +1,6 @@
+#include "postgres/postgres_store.hpp"
+#include "runtime/control/acts.hpp"
+#include "runtime/exports/exports.hpp"
 #include "support/campaign.hpp"
 #include "system/patterns/pattern_system.hpp"
 
@@ -28,6 +31,15 @@ class RealDesigns : public PatternSystem {
       for (const auto& service : system_->services()) system_->start(service.participant, victim);
       for (const auto& service : system_->services()) system_->await_ready(service.participant, victim);
     }
+  }
+
+  /// Deleting their rows would not do: a try that has outlasted its request would park its notice again.
+  void discard_parked_notices(const std::string& participant) {
+    const auto store = quadrille::postgres::connect({.url = system_->service_url(participant)});
+    quadrille::runtime::Acts acts(*store, quadrille::system_clock(), {participant, ""}, {"ada", "refunded"});
+    const auto notices = store->begin()->pending().look(quadrille::runtime::notice_queue(participant), {}, sagas);
+    for (const auto& notice : notices)
+      if (notice.stuck) EXPECT_TRUE(acts.discard(notice.message_id));
   }
 
   void expect_all_ended(const std::string& participant, const std::string& ends) {
@@ -80,7 +92,7 @@ TEST_F(RealDesigns, PaymentByWebhook) {
   const auto late = sagas - sagas / 10 - paid;
   EXPECT_TRUE(
       eventually([&] { return sql("checkout", "SELECT count(*) FROM quadrille.waiting WHERE stuck") == late; }));
-  sql("checkout", "DELETE FROM quadrille.waiting WHERE stuck");
+  discard_parked_notices("checkout");
   expect_all_ended("hall", "Sold|Freed");
   EXPECT_EQ(total("hall", "seats"), 2000 - 2 * paid);
   EXPECT_EQ(sql("checkout", "SELECT count(*) FROM quadrille.deadlines"), 0);
