@@ -10,6 +10,7 @@
 #include "system/http_api/licence.hpp"
 
 #include <fstream>
+#include <thread>
 
 namespace licence {
 namespace {
@@ -200,6 +201,40 @@ TEST_F(Notices, ADiscardedOneKeepsItsContentAndItsIdOutlastsAWeek) {
   EXPECT_EQ(deliver("/late", body).status, 200);
   EXPECT_TRUE(counts("duplicate", 1));
   EXPECT_TRUE(stores(0));
+}
+
+TEST_F(Notices, ADeliveryDuringTheDiscardDoesNotBringOneBack) {
+  const auto are_blocked = [this](int sessions) {
+    return quadrille::eventually([&] {
+      return std::stoi(as_owner("SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND "
+                                "wait_event_type = 'Lock'")) >= sessions;
+    });
+  };
+  start();
+  // After its first runs, the step runs in the transaction that reads its notice.
+  for (const auto* sale : {"a", "b", "c", "d"}) {
+    open_sale(sale);
+    EXPECT_EQ(pay(sale, sale), 200);
+    ASSERT_TRUE(reaches(sale, "Bought Requested Paid"));
+  }
+  open_sale("1");
+  EXPECT_EQ(deliver("/bank", event("e1", "payment.failed", "1")).status, 200);
+  ASSERT_TRUE(reaches("1", "Bought Requested Lapsed"));
+  EXPECT_EQ(pay("1", "e2"), 200);
+  ASSERT_TRUE(stores(1, "state = 4"));
+  {
+    // The discard has locked the notice when it comes to write its audit entry.
+    pqxx::connection rival(database_.owner_url());
+    pqxx::work locking(rival);
+    locking.exec("LOCK TABLE quadrille.audit IN SHARE MODE");
+    const std::jthread discarding([&] { EXPECT_TRUE(acts().discard(stored().at(0).message_id)); });
+    EXPECT_TRUE(are_blocked(1));
+    const std::jthread delivering([&] { EXPECT_TRUE(quadrille::eventually([&] { return pay("1", "e2") == 200; })); });
+    EXPECT_TRUE(are_blocked(2));
+    locking.commit();
+  }
+  EXPECT_TRUE(stores(0));
+  EXPECT_EQ(as_owner("SELECT count(*) FROM quadrille.events WHERE type = 'quadrille.v1.StepStuck'"), "1");
 }
 
 TEST_F(Notices, TheIdOfAHandledOneOutlastsAWeek) {
