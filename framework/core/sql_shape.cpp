@@ -163,22 +163,12 @@ void add_operands(const SqlTokens& tokens, std::size_t at, SqlShape& shape) {
     if (tokens[i].is_name()) shape.equated.insert(tokens[i].value);
 }
 
-/// Adds the names in the ORDER BY that begins at `at`. Rows with equal values have no order.
-void add_sort_keys(const SqlTokens& tokens, std::size_t at, SqlShape& shape) {
-  const int depth = tokens[at].depth;
-  for (auto i = at + 2; i < tokens.size() && tokens[i].depth >= depth; ++i) {
-    if (tokens[i].depth == depth && tokens[i].is_any({"limit", "for", "on", "returning", "loop", ";"})) return;
-    if (tokens[i].is_name()) shape.equated.insert(tokens[i].value);
-  }
-}
-
 void add_equated(const SqlTokens& tokens, SqlShape& shape) {
   std::optional<int> depth;  // of the outermost condition around the token
   for (std::size_t i = 0; i < tokens.size(); ++i) {
     const auto& token = tokens[i];
     const bool ends_clause = token.depth == depth && token.is_any({";", "then", "set", "returning", "order"});
     if (token.depth < depth || ends_clause) depth.reset();
-    if (begins_order_by(tokens, i)) add_sort_keys(tokens, i, shape);
     if (depth && is_equality(tokens, i)) add_operands(tokens, i, shape);
     if (!depth && token.is_any({"where", "on", "having", "if", "elsif", "case", "when", "while"})) depth = token.depth;
   }
@@ -201,6 +191,7 @@ SqlShape shape_of(std::string_view statement) {
     if (token.is_name()) shape.names.insert(token.value);
     if (token.is_name() && tokens[i + 1].is("(") && !tokens[i - 1].is("into")) shape.functions.insert(token.value);
     shape.uses_start_time |= is_start_time(token);
+    shape.may_name_all_columns |= token.is_any({"*", "table"});
     if (token.kind != SqlToken::Kind::word) continue;
     if (words.empty()) shape.verb = token.value;
     words.insert(token.value);

@@ -44,17 +44,21 @@ struct SqlShape {
   bool locks_rows = false;
   bool claims_rows = false;  ///< it locks rows and writes too, or skips locked rows
   bool has_order_by = false;
-  bool is_simple = false;           ///< one SELECT that neither groups rows nor has a subquery
-  bool may_change_session = false;  ///< as SET, CREATE TEMP TABLE and dynamic SQL may
-  bool varies = false;              ///< its result has a random value or the time
-  bool uses_start_time = false;     ///< of its transaction, as now() does
-  std::size_t end = 0;              ///< of its text, before a last semicolon and comments
+  bool may_name_all_columns = false;  ///< as `SELECT *` does
+  bool is_simple = false;             ///< one SELECT that neither groups rows nor has a subquery
+  bool may_change_session = false;    ///< as SET, CREATE TEMP TABLE and dynamic SQL may
+  bool varies = false;                ///< its result has a random value or the time
+  bool uses_start_time = false;       ///< of its transaction, as now() does
+  std::size_t end = 0;                ///< of its text, before a last semicolon and comments
   std::set<std::string> names;
-  std::set<std::string> equated;  ///< the names in ORDER BY and in conditions like `a = b`, but not `a = $1`
+  std::set<std::string> equated;  ///< the names in conditions like `a = b` and `a IN (...)`, but not `a = $1`
   std::set<std::string> functions;
   std::vector<Source> sources;
   std::vector<SqlWrite> writes;
 
+  [[nodiscard]] bool ranks_rows() const {
+    return has_order_by || functions.contains("max") || functions.contains("min");
+  }
   [[nodiscard]] bool only_reads() const { return (verb == "select" || verb == "with") && writes.empty(); }
 };
 

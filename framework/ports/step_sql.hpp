@@ -17,7 +17,7 @@ struct SqlEffects {
   bool is_lockable = false;   ///< a locking clause would lock all rows that its result depends on
   // All steps that share a transaction see the same start time, now(), and the same transaction id.
   bool uses_start_time = false;  ///< itself or as a column's default
-  bool equates_times = false;    ///< it tests a column for equality that may hold such a value
+  bool equates_times = false;    ///< it may sort by a column that holds such a value, or test it for equality
   bool needs_own_time = false;   ///< the same with a value that is not a parameter, or it reads the id
   bool may_see_resources = true;
   std::set<std::string> reads{};

@@ -83,6 +83,7 @@ struct TableUses::Walk {
   std::set<std::string> called{};
   std::set<const Definition*> tables{};  ///< that it reads or writes, also in a trigger
   bool is_in_trigger = false;            ///< whose reads do not reach the step
+  bool has_unknown_text = false;         ///< of a view or a function that the server stores parsed
 
   [[nodiscard]] const Definition& of(const std::string& name) const {
     static const Definition none;
@@ -101,6 +102,7 @@ struct TableUses::Walk {
   void read(const std::string& table, bool locks = false) {
     effects.may_see_resources |= table == "quantities" || table == "holds";
     tables.insert(&of(table));
+    has_unknown_text |= !of(table).bases.empty();
     if (!is_in_trigger) effects.reads.insert(table);
     locks |= is_in_trigger;
     if (!(locks ? called.insert("locks " + table) : effects.unlocked.insert(table)).second) return;
@@ -113,6 +115,7 @@ struct TableUses::Walk {
     if (!called.insert(function).second) return;
     const auto& definition = of(function);
     effects.is_lockable &= !definition.hides_rows;
+    has_unknown_text |= !definition.bases.empty();
     for (const auto& body : definition.bodies) {
       effects.is_lockable &= body.sources.empty() && definition.bases.empty();
       run(*bodies.emplace_back(&body));
@@ -133,6 +136,7 @@ struct TableUses::Walk {
     effects.may_see_resources |= one.table == "quantities" || one.table == "holds";
     if (!effects.writes.insert(one).second) return;
     tables.insert(&of(one.table));
+    has_unknown_text |= !of(one.table).bases.empty();
     for (const auto& base : of(one.table).bases) write({base, one.kind, one.name});
     const bool was_in_trigger = std::exchange(is_in_trigger, true);
     for (const auto& trigger : of(one.table).triggers) call(trigger);
@@ -147,8 +151,16 @@ struct TableUses::Walk {
       return in_any_text([word](const SqlShape& text) { return text.names.contains(word); });
     });
   }
+  /// Rows with equal times have no order. A sort key may be an alias or a position, so any use of the column counts.
+  [[nodiscard]] bool may_rank_by(const Stamp& stamp) const {
+    const auto uses_it = [&](const SqlShape& text) {
+      return text.may_name_all_columns || text.names.contains(stamp.column);
+    };
+    return in_any_text(std::mem_fn(&SqlShape::ranks_rows)) && in_any_text(uses_it);
+  }
   /// A key tests its columns too. If it has `now()`, ON CONFLICT would make one row of the rows of two orders.
   [[nodiscard]] bool equates(const Stamp& stamp) const {
+    if (has_unknown_text || may_rank_by(stamp)) return true;
     if (stamp.is_in_key && has_any({"conflict", "exception"})) return true;
     return in_any_text([&](const SqlShape& text) { return text.equated.contains(stamp.column); });
   }

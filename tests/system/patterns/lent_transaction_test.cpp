@@ -146,6 +146,11 @@ TEST_F(LentTransaction, OnlySqlThatTestsTheTimeOrIdOfItsTransactionSharesNoCommi
             CREATE TABLE parts (id int, at timestamptz DEFAULT now()) PARTITION BY HASH (id);
             CREATE TABLE part PARTITION OF parts (UNIQUE (at)) FOR VALUES WITH (MODULUS 1, REMAINDER 0);
             CREATE VIEW recent AS SELECT * FROM by_default;
+            CREATE VIEW newest AS SELECT id FROM by_default ORDER BY at DESC LIMIT 1;
+            CREATE FUNCTION newest_id() RETURNS int STABLE LANGUAGE sql
+              RETURN (SELECT id FROM by_default ORDER BY at DESC LIMIT 1);
+            CREATE FUNCTION times() RETURNS TABLE (n int, t timestamptz) STABLE LANGUAGE sql AS
+              'SELECT id, at FROM by_default';
             CREATE TABLE coupons (id int PRIMARY KEY, made timestamptz DEFAULT now(), used timestamptz, ends timestamptz);
             CREATE FUNCTION merges() RETURNS trigger LANGUAGE plpgsql AS
               'BEGIN INSERT INTO by_default VALUES (1); RETURN NULL; EXCEPTION WHEN others THEN RETURN NULL; END';
@@ -192,10 +197,27 @@ TEST_F(LentTransaction, OnlySqlThatTestsTheTimeOrIdOfItsTransactionSharesNoCommi
   const auto with_parameter = store->inspect("INSERT INTO by_value VALUES ($1, $2) ON CONFLICT DO NOTHING", true);
   EXPECT_TRUE(with_parameter.is_plain);
   EXPECT_FALSE(with_parameter.is_contained);
-  const auto latest = store->inspect("SELECT id FROM by_default ORDER BY at DESC LIMIT 1", true);
-  EXPECT_TRUE(latest.is_plain);
-  EXPECT_FALSE(latest.is_contained);
-  EXPECT_TRUE(store->inspect("SELECT made FROM coupons ORDER BY id LIMIT 1 FOR UPDATE", true).is_contained);
+  for (const char* latest : {
+           "SELECT id FROM by_default ORDER BY at DESC LIMIT 1",
+           "SELECT id, at FROM by_default ORDER BY 2 DESC LIMIT 1",
+           "SELECT id, at AS t FROM by_default ORDER BY t DESC LIMIT 1",
+           "SELECT * FROM by_default ORDER BY 2 DESC LIMIT 1",
+           "SELECT max(at) FROM by_default",
+           "SELECT n FROM times() ORDER BY t DESC LIMIT 1",
+           "SELECT id FROM newest",
+           "SELECT newest_id()",
+       }) {
+    const auto effects = store->inspect(latest, true);
+    EXPECT_TRUE(effects.is_plain) << latest;
+    EXPECT_FALSE(effects.is_contained) << latest;
+  }
+  for (const char* without_time : {
+           "SELECT id FROM coupons WHERE id = ANY ($1) ORDER BY id FOR UPDATE",
+           "SELECT * FROM coupons WHERE id = $1 FOR UPDATE",
+           "SELECT * FROM wallets ORDER BY 2 FOR UPDATE",
+           "SELECT max(id) FROM coupons",
+       })
+    EXPECT_TRUE(store->inspect(without_time, true).is_contained) << without_time;
 }
 
 TEST_F(LentTransaction, ARunWithACaughtErrorOrManyDeferredWritesBorrowsNone) {
