@@ -1,5 +1,5 @@
 quadrille_tests(packaging_tests IN system_test
-  SOURCES checks_test.cpp jobs_test.cpp setup_test.cpp shared_servers_test.cpp tutorial_test.cpp first_use_test.cpp
+  SOURCES checks_test.cpp failed_run_test.cpp jobs_test.cpp setup_test.cpp shared_servers_test.cpp tutorial_test.cpp first_use_test.cpp
   DEPS quadrille::embedded quadrille::validators QuadrilleDep::pqxx nlohmann_json::nlohmann_json)
 target_compile_definitions(packaging_tests PRIVATE QUADRILLE_VERSION="${PROJECT_VERSION}")
 

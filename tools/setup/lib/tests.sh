@@ -26,6 +26,15 @@ test_folder_parent() {
   if can_keep_test_files_in_memory; then echo /dev/shm; else echo "$TMPDIR"; fi
 }
 
+# repeat_failed_assertions LOG: after a long run, CTest has printed them thousands of lines before its summary.
+repeat_failed_assertions() {
+  awk '
+    /^[0-9]+\/[0-9]+ Test: / { name = $3; kept = ""; lines = 0; left = 0 }
+    /: Failure$/ { left = 5 }
+    left > 0 && left-- && lines++ < 10 { kept = kept "  " substr($0, 1, 200) "\n" }
+    /^Test Failed\.$/ && kept != "" { printf "\n%s:\n%s", name, kept }' "$1"
+}
+
 # run_tests BUILD_FOLDER CTEST_ARGUMENT...
 run_tests() (
   jobs=$(test_slots)
@@ -35,7 +44,10 @@ run_tests() (
   # The sanitizers judge the tests, and not the program that keeps their servers.
   TMPDIR=$folder QUADRILLE_CLUSTER_TEMPLATE=$(realpath "$1")/cluster-template TSAN_OPTIONS=report_bugs=0 LSAN_OPTIONS=detect_leaks=0 \
     "$1/bin/with-shared-servers" "$((jobs + 1))" \
-    env -u TSAN_OPTIONS -u LSAN_OPTIONS ctest -j "$jobs" --output-on-failure --no-tests=error "${@:2}"
+    env -u TSAN_OPTIONS -u LSAN_OPTIONS ctest -j "$jobs" --output-on-failure --no-tests=error "${@:2}" && exit
+  status=$?
+  repeat_failed_assertions "$1/Testing/Temporary/LastTest.log" || true
+  exit "$status"
 )
 
 # run_quick_tests PRESET: the property tests get only their first seeds.
