@@ -9,6 +9,8 @@
 #include "support/validators.hpp"
 #include "system/http_api/licence.hpp"
 
+#include <pqxx/pqxx>
+
 #include <fstream>
 #include <thread>
 
