@@ -12,7 +12,7 @@
 #include <pqxx/pqxx>
 
 #include <fstream>
-#include <thread>
+#include <future>
 
 namespace licence {
 namespace {
@@ -70,11 +70,17 @@ class Notices : public Shop {
              std::to_string(count);
     });
   }
+  int counted(const std::string& result) {
+    const auto name = R"(webhook_notices_total{participant="counter",result=")" + result + "\"} ";
+    const auto metrics = get("/metrics").body;
+    return metrics.contains(name) ? std::stoi(metrics.substr(metrics.find(name) + name.size())) : 0;
+  }
   bool counts(const std::string& result, int count) {
-    const auto line = "result=\"" + result + "\"} " + std::to_string(count) + "\n";
-    return quadrille::eventually([&] {
-      return get("/metrics").body.find("webhook_notices_total{participant=\"counter\"," + line) != std::string::npos;
-    });
+    return quadrille::eventually([&] { return counted(result) == count; });
+  }
+  /// A notice that runs during its request is also stored if it is slow, and that copy then counts too.
+  bool counts_at_least(const std::string& result, int count) {
+    return quadrille::eventually([&] { return counted(result) >= count; });
   }
   std::vector<quadrille::WaitingMessage> stored() {
     return store_->begin()->pending().look(quadrille::runtime::notice_queue("sales"), {}, 10);
@@ -91,7 +97,7 @@ TEST_F(Notices, RunOnceWhetherTheyComeInTimeOrTwice) {
   EXPECT_TRUE(reaches("1", "Bought Requested Paid"));
   EXPECT_TRUE(stores(0));
   EXPECT_EQ(pay("1"), 200);
-  EXPECT_TRUE(counts("duplicate", 3));
+  EXPECT_TRUE(counts_at_least("duplicate", 3));
   EXPECT_TRUE(counts("handled", 1));
   EXPECT_EQ(history("1"), "Bought Requested Paid");
 }
@@ -147,7 +153,7 @@ TEST_F(Notices, PaymentAfterTheEndIsParkedAndAFailureIsDropped) {
   EXPECT_EQ(deliver("/bank", event("e1", "payment.failed", "1")).status, 200);
   ASSERT_TRUE(reaches("1", "Bought Requested Lapsed"));
   EXPECT_EQ(deliver("/bank", event("e2", "payment.failed", "1")).status, 200);
-  EXPECT_TRUE(counts("dropped", 1));
+  EXPECT_TRUE(counts_at_least("dropped", 1));
   EXPECT_EQ(pay("1", "e3"), 200);
   ASSERT_TRUE(stores(1, "state = 4"));
   EXPECT_EQ(pay("1", "e3"), 200);
@@ -206,10 +212,10 @@ TEST_F(Notices, ADiscardedOneKeepsItsContentAndItsIdOutlastsAWeek) {
 }
 
 TEST_F(Notices, ADeliveryDuringTheDiscardDoesNotBringOneBack) {
-  const auto are_blocked = [this](int sessions) {
+  const auto someone_waits_for = [this](const std::string& lock) {
     return quadrille::eventually([&] {
-      return std::stoi(as_owner("SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND "
-                                "wait_event_type = 'Lock'")) >= sessions;
+      return as_owner("SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND wait_event = '" +
+                      lock + "'") != "0";
     });
   };
   start();
@@ -223,17 +229,19 @@ TEST_F(Notices, ADeliveryDuringTheDiscardDoesNotBringOneBack) {
   EXPECT_EQ(deliver("/bank", event("e1", "payment.failed", "1")).status, 200);
   ASSERT_TRUE(reaches("1", "Bought Requested Lapsed"));
   EXPECT_EQ(pay("1", "e2"), 200);
-  ASSERT_TRUE(stores(1, "state = 4"));
+  ASSERT_TRUE(stores(1, "state = 4") && stores(1));
   {
     // The discard has locked the notice when it comes to write its audit entry.
     pqxx::connection rival(database_.owner_url());
     pqxx::work locking(rival);
     locking.exec("LOCK TABLE quadrille.audit IN SHARE MODE");
-    const std::jthread discarding([&] { EXPECT_TRUE(acts().discard(stored().at(0).message_id)); });
-    EXPECT_TRUE(are_blocked(1));
-    const std::jthread delivering([&] { EXPECT_TRUE(quadrille::eventually([&] { return pay("1", "e2") == 200; })); });
-    EXPECT_TRUE(are_blocked(2));
+    auto discard = std::async(std::launch::async, [&] { return acts().discard(stored().at(0).message_id); });
+    EXPECT_TRUE(someone_waits_for("relation"));
+    auto delivery = std::async(std::launch::async, [&] { return pay("1", "e2"); });
+    EXPECT_TRUE(someone_waits_for("transactionid"));
     locking.commit();
+    EXPECT_TRUE(discard.get());
+    EXPECT_EQ(delivery.get(), 200);
   }
   EXPECT_TRUE(stores(0));
   EXPECT_EQ(as_owner("SELECT count(*) FROM quadrille.events WHERE type = 'quadrille.v1.StepStuck'"), "1");
