@@ -45,6 +45,7 @@ UNION ALL SELECT name, 'base', relname::text FROM uses JOIN pg_catalog.pg_class 
 UNION ALL SELECT name, 'function', proname::text FROM uses JOIN functions ON oid = used
 UNION ALL SELECT relname, 'trigger', proname::text FROM pg_catalog.pg_trigger JOIN functions f ON f.oid = tgfoid
   JOIN pg_catalog.pg_class c ON c.oid = tgrelid
+UNION ALL SELECT relname, 'view', '' FROM views
 UNION ALL SELECT relname, '', '' FROM views WHERE ev_action::text ~ ':(hasSubLinks true|cteList \(|setOperations \{)'
 -- These are the oids of now(), random() and clock_timestamp().
 UNION ALL SELECT relname, 'varies', '' FROM views WHERE ev_action::text ~ ':funcid (1299|1598|2649) |SQLVALUEFUNCTION'
@@ -71,6 +72,7 @@ TableUses::TableUses(const Rows& catalog) {
     if (kind.starts_with("stamp"))
       definition.stamps.push_back(
           {.column = catalog.text(i, 2), .is_default = kind.contains("default"), .is_in_key = kind.contains("key")});
+    definition.is_view |= kind == "view";
     definition.varies |= kind == "varies";
     definition.hides_rows |= kind.empty();
   }
@@ -102,7 +104,7 @@ struct TableUses::Walk {
   void read(const std::string& table, bool locks = false) {
     effects.may_see_resources |= table == "quantities" || table == "holds";
     tables.insert(&of(table));
-    has_unknown_text |= !of(table).bases.empty();
+    has_unknown_text |= of(table).is_view;
     if (!is_in_trigger) effects.reads.insert(table);
     locks |= is_in_trigger;
     if (!(locks ? called.insert("locks " + table) : effects.unlocked.insert(table)).second) return;
@@ -136,7 +138,7 @@ struct TableUses::Walk {
     effects.may_see_resources |= one.table == "quantities" || one.table == "holds";
     if (!effects.writes.insert(one).second) return;
     tables.insert(&of(one.table));
-    has_unknown_text |= !of(one.table).bases.empty();
+    has_unknown_text |= of(one.table).is_view;
     for (const auto& base : of(one.table).bases) write({base, one.kind, one.name});
     const bool was_in_trigger = std::exchange(is_in_trigger, true);
     for (const auto& trigger : of(one.table).triggers) call(trigger);
@@ -166,7 +168,8 @@ struct TableUses::Walk {
   }
   void note_times() {
     const auto& shape = effects.shape;
-    const bool has_only_parameters = bodies.empty() && shape.sources.empty() && !shape.uses_start_time;
+    const bool has_only_parameters =
+        !has_unknown_text && bodies.empty() && shape.sources.empty() && !shape.uses_start_time;
     effects.uses_start_time = in_any_text(std::mem_fn(&SqlShape::uses_start_time));
     // Equal notifications of one transaction merge, and a history often keeps one row for each transaction.
     effects.needs_own_time = has_any({"notify", "xmin", "txid_current", "txid_current_if_assigned",

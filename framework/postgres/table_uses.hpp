@@ -33,6 +33,7 @@ class TableUses {
     std::vector<std::string> triggers;
     std::vector<std::string> checked_columns;  ///< by a CHECK constraint of the table or of a domain
     std::vector<Stamp> stamps;
+    bool is_view = false;
     bool varies = false;
     bool hides_rows = false;  ///< from a locking clause, as an aggregate or a view with a subquery does
   };

@@ -147,6 +147,7 @@ TEST_F(LentTransaction, OnlySqlThatTestsTheTimeOrIdOfItsTransactionSharesNoCommi
             CREATE TABLE part PARTITION OF parts (UNIQUE (at)) FOR VALUES WITH (MODULUS 1, REMAINDER 0);
             CREATE VIEW recent AS SELECT * FROM by_default;
             CREATE VIEW newest AS SELECT id FROM by_default ORDER BY at DESC LIMIT 1;
+            CREATE VIEW first_value AS SELECT id FROM by_value WHERE at = (SELECT min(at) FROM by_value);
             CREATE FUNCTION newest_id() RETURNS int STABLE LANGUAGE sql
               RETURN (SELECT id FROM by_default ORDER BY at DESC LIMIT 1);
             CREATE FUNCTION times() RETURNS TABLE (n int, t timestamptz) STABLE LANGUAGE sql AS
@@ -174,6 +175,7 @@ TEST_F(LentTransaction, OnlySqlThatTestsTheTimeOrIdOfItsTransactionSharesNoCommi
            "DELETE FROM coupons WHERE now() = used",
            "INSERT INTO by_default SELECT id + 1 FROM by_default ORDER BY at DESC LIMIT 1",
            "SELECT id FROM coupons c ORDER BY ends IS NULL, c.made DESC LIMIT 1 FOR UPDATE",
+           "UPDATE first_value SET id = $1",
            "INSERT INTO sales VALUES ($1)",
            "INSERT INTO tally VALUES ($1)",
        }) {
@@ -183,6 +185,7 @@ TEST_F(LentTransaction, OnlySqlThatTestsTheTimeOrIdOfItsTransactionSharesNoCommi
   for (const char* shared : {
            "INSERT INTO by_default VALUES ($1)",  // a conflict fails it, and it then runs alone
            "INSERT INTO by_clock VALUES ($1)",
+           "INSERT INTO part VALUES ($1)",
            "UPDATE coupons SET used = now() WHERE ends = $1 AND now() BETWEEN made AND ends",
            "DELETE FROM coupons WHERE id IN (SELECT id FROM coupons WHERE ends < now() OR made >= now() - "
            "$1::interval)",
