@@ -160,16 +160,20 @@ struct TableUses::Walk {
     };
     return in_any_text(std::mem_fn(&SqlShape::ranks_rows)) && in_any_text(uses_it);
   }
-  /// A key tests its columns too. If it has `now()`, ON CONFLICT would make one row of the rows of two orders.
-  [[nodiscard]] bool equates(const Stamp& stamp) const {
+  /// Whether the result may change if two rows have the same value in this column.
+  [[nodiscard]] bool depends_on_ties(const Stamp& stamp) const {
     if (has_unknown_text || may_rank_by(stamp)) return true;
+    // If a key has `now()`, ON CONFLICT would make one row of the rows of two orders.
     if (stamp.is_in_key && has_any({"conflict", "exception"})) return true;
     return in_any_text([&](const SqlShape& text) { return text.equated.contains(stamp.column); });
   }
+  /// Otherwise its times are parameters or defaults, and a parameter is the same in whichever transaction it is sent.
+  [[nodiscard]] bool may_get_time_from_database() const {
+    const bool runs_other_sql = has_unknown_text || !bodies.empty();  // of a view, a function or a trigger
+    const bool reads_rows = !effects.shape.sources.empty();
+    return runs_other_sql || reads_rows || effects.shape.uses_start_time;
+  }
   void note_times() {
-    const auto& shape = effects.shape;
-    const bool has_only_parameters =
-        !has_unknown_text && bodies.empty() && shape.sources.empty() && !shape.uses_start_time;
     effects.uses_start_time = in_any_text(std::mem_fn(&SqlShape::uses_start_time));
     // Equal notifications of one transaction merge, and a history often keeps one row for each transaction.
     effects.needs_own_time = has_any({"notify", "xmin", "txid_current", "txid_current_if_assigned",
@@ -177,9 +181,9 @@ struct TableUses::Walk {
     for (const auto* table : tables)
       for (const auto& stamp : table->stamps) {
         effects.uses_start_time |= stamp.is_default && has_any({"insert", "default"});
-        if (!equates(stamp)) continue;
+        if (!depends_on_ties(stamp)) continue;
         effects.equates_times = true;
-        effects.needs_own_time |= stamp.is_default || !has_only_parameters;
+        effects.needs_own_time |= stamp.is_default || may_get_time_from_database();
       }
   }
 };
