@@ -37,9 +37,9 @@ class RealDesigns : public PatternSystem {
   void discard_parked_notices(const std::string& participant) {
     const auto store = quadrille::postgres::connect({.url = system_->service_url(participant)});
     quadrille::runtime::Acts acts(*store, quadrille::system_clock(), {participant, ""}, {"ada", "refunded"});
-    const auto notices = store->begin()->pending().look(quadrille::runtime::notice_queue(participant), {}, sagas);
-    for (const auto& notice : notices)
-      if (notice.stuck) EXPECT_TRUE(acts.discard(notice.message_id));
+    const auto queue = quadrille::runtime::notice_queue(participant);
+    const auto notices = store->begin()->pending().look(queue, {.stuck = true}, sagas);
+    for (const auto& notice : notices) EXPECT_TRUE(acts.discard(notice.message_id));
   }
 
   void expect_all_ended(const std::string& participant, const std::string& ends) {
