@@ -30,7 +30,7 @@ x-service-environment: &service-environment
   QUADRILLE_LOG_FORMAT: json
 
 x-nats: &nats
-  image: nats:2.15.1-alpine
+  image: nats:2.15.4-alpine
   entrypoint: ["/usr/lib/quadrille/entrypoint"]
   command: ["nats-server", "-c", "/etc/nats/nats.conf"]
   read_only: true
@@ -78,7 +78,21 @@ services:
     volumes: ["./nats:/etc/nats:ro", "permissions:/etc/nats-permissions:ro", "./entrypoint:/usr/lib/quadrille/entrypoint:ro", "nats-3:/data"]
 
   postgres:
-    image: postgres:15-bookworm
+    image: postgres:19.0-trixie
+    # Refuses the files of another major version, instead of creating an empty database beside them.
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        volume=$${PGDATA%/*/*}
+        for file in "$$volume/PG_VERSION" "$$volume"/*/docker/PG_VERSION; do
+          [ -e "$$file" ] && [ "$$file" != "$$PGDATA/PG_VERSION" ] || continue
+          echo "PostgreSQL $$PG_MAJOR does not start: its volume has the data of PostgreSQL $$(cat "$$file") in $${file%/*}." >&2
+          echo "Nothing was changed. Follow 'Move a Compose volume' in Quadrille's framework/docs/operate/upgrading.md." >&2
+          exit 1
+        done
+        exec docker-entrypoint.sh postgres "$$@"
+      - check-volume
     command: ["-c", "config_file=/etc/postgresql/postgresql.conf", "-c", "hba_file=/etc/postgresql/pg_hba.conf"]
     environment: {POSTGRES_PASSWORD_FILE: /run/secrets/postgres-password}
     secrets: [postgres-password]
@@ -91,7 +105,7 @@ services:
       - ./postgres/postgresql.conf:/etc/postgresql/postgresql.conf:ro
       - ./postgres/pg_hba.conf:/etc/postgresql/pg_hba.conf:ro
       - ./postgres/databases.sql:/docker-entrypoint-initdb.d/databases.sql:ro
-      - postgres:/var/lib/postgresql/data
+      - postgres:/var/lib/postgresql
     healthcheck:
       test: ["CMD", "pg_isready", "-q", "-h", "127.0.0.1", "-U", "postgres"]
       interval: 5s

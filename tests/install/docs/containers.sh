@@ -35,6 +35,42 @@ compose_up() {
   fi
 }
 
+# Runs the entrypoint of the service `postgres` in compose.json. A script that prints its arguments replaces the image's own.
+postgres_checks_its_volume() {
+  local home volume image major command other before
+  home=$(mktemp -d -p "$WORK")
+  volume=$home/volume
+  image=$(jq -r .services.postgres.image compose.json)
+  major=$(grep -oP '^postgres:\K\d+' <<<"$image")
+  jq -e '.services.postgres.volumes | index("postgres:/var/lib/postgresql")' compose.json >/dev/null
+  grep -qF "$image" "$SOURCE/framework/docs/operate/upgrading.md"
+  grep -qx '## Move a Compose volume' "$SOURCE/framework/docs/operate/upgrading.md"
+  printf '#!/bin/sh\necho "$*"\n' >"$home/docker-entrypoint.sh"
+  chmod +x "$home/docker-entrypoint.sh"
+  mapfile -d '' command < <(jq -j '.services.postgres.entrypoint[] | gsub("[$][$]"; "$") + "\u0000"' compose.json)
+  command=(env "PATH=$home:$PATH" "PG_MAJOR=$major" "PGDATA=$volume/$major/docker" "${command[@]}" -c port=1)
+
+  mkdir "$volume"
+  test "$("${command[@]}")" = 'postgres -c port=1'
+  # Images before 18 wrote to the root of the volume.
+  for other in 15:. 18:18/docker 99:99/docker; do
+    install -D /dev/stdin "$volume/${other#*:}/PG_VERSION" <<<"${other%:*}"
+    before=$(find "$volume")
+    refuses "has the data of PostgreSQL ${other%:*} " "${command[@]}"
+    refuses 'Move a Compose volume' "${command[@]}"
+    test "$before" = "$(find "$volume")"
+    rm "$volume/${other#*:}/PG_VERSION"
+  done
+
+  # A move is complete only when the old files are in `previous`.
+  install -D /dev/stdin "$volume/$major/docker/PG_VERSION" <<<"$major"
+  echo 15 >"$volume/PG_VERSION"
+  refuses 'has the data of PostgreSQL 15 ' "${command[@]}"
+  mkdir "$volume/previous"
+  mv "$volume/PG_VERSION" "$volume/previous"
+  test "$("${command[@]}")" = 'postgres -c port=1'
+}
+
 # A real API server validates and stores the manifests. It has no node, and its warnings are errors.
 start_api_server() {
   local etcd=http://127.0.0.1:${ports[4]:?} token

@@ -191,6 +191,13 @@ TEST_F(DeploymentGuide, ComposeCommandsCompleteAnOrderWithoutContainers) {
          "retry tracker_shows_the_order https://127.0.0.1:8080 --cacert production/tracker.pem");
 }
 
+TEST_F(DeploymentGuide, ComposeFilesRefuseAVolumeOfAnotherPostgresVersion) {
+  for (const auto& folder : {project_, root()}) {
+    std::ofstream(project_ / "compose.json") << yaml_to_json(folder / "compose/compose.yaml");
+    follow(". $SOURCE/tests/install/docs/containers.sh; postgres_checks_its_volume");
+  }
+}
+
 TEST_F(DeploymentGuide, KubernetesAcceptsTheManifestsAndTheirCommandsCompleteAnOrder) {
   if (!exists(root() / "build/conda")) GTEST_SKIP() << "tools/test --all needs micromamba to install Kubernetes";
   prepare_servers();

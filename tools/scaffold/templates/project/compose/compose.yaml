@@ -69,7 +69,7 @@ services:
       interval: 5s
       retries: 12
   nats:
-    image: nats:2.15.1-alpine
+    image: nats:2.15.4-alpine
     command: ["-c", "/settings/nats-accounts.conf", "-js", "-sd", "/data", "-m", "8222"]
     volumes: ["nats:/data", "nats-settings:/settings:ro"]
     depends_on:
@@ -80,9 +80,23 @@ services:
       interval: 5s
       retries: 12
   postgres:
-    image: postgres:15-bookworm
+    image: postgres:19.0-trixie
+    # Refuses the files of another major version, instead of creating an empty database beside them.
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        volume=$${PGDATA%/*/*}
+        for file in "$$volume/PG_VERSION" "$$volume"/*/docker/PG_VERSION; do
+          [ -e "$$file" ] && [ "$$file" != "$$PGDATA/PG_VERSION" ] || continue
+          echo "PostgreSQL $$PG_MAJOR does not start: its volume has the data of PostgreSQL $$(cat "$$file") in $${file%/*}." >&2
+          echo "Nothing was changed. Follow 'Move a Compose volume' in Quadrille's framework/docs/operate/upgrading.md." >&2
+          exit 1
+        done
+        exec docker-entrypoint.sh postgres "$$@"
+      - check-volume
     environment: {POSTGRES_PASSWORD_FILE: /settings/postgres-password}
-    volumes: ["postgres:/var/lib/postgresql/data", "postgres-settings:/settings:ro"]
+    volumes: ["postgres:/var/lib/postgresql", "postgres-settings:/settings:ro"]
     depends_on:
       write-settings: {condition: service_completed_successfully}
     restart: unless-stopped
