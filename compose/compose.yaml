@@ -191,7 +191,7 @@ services:
     ports: ["127.0.0.1:8080:8080"]
 
   prometheus:
-    image: prom/prometheus:v2.53.4
+    image: prom/prometheus:v3.17.0
     command: ["--config.file=/etc/prometheus/prometheus.yml", "--storage.tsdb.path=/prometheus", "--storage.tsdb.retention.time=15d"]
     read_only: true
     cap_drop: [ALL]
