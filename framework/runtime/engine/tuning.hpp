@@ -8,8 +8,8 @@
 
 namespace quadrille::runtime {
 
-/// The engine's constants. They decide which path a job takes and how soon, and never its result. The simulation varies
-/// them, so that it reaches rare paths.
+/// The engine's constants. They decide which path a job takes and how soon, and thus which steps share a transaction
+/// and its SQL `now()`. The simulation varies them, so that it reaches rare paths.
 struct Tuning {
   using Milliseconds = std::chrono::milliseconds;
 
