@@ -96,4 +96,9 @@ const Step* late_step_of(const Participant& participant, const Step& step) {
   return found == participant.steps.end() ? nullptr : &*found;
 }
 
+bool is_irreversible(const Step& finisher) {
+  if (finisher.late_success == v1::OrWaits::LATE_SUCCESS_UNSPECIFIED) return finisher.kind == v1::PIVOT;
+  return finisher.late_success == v1::OrWaits::IRREVERSIBLE;
+}
+
 }  // namespace quadrille::contract

@@ -36,7 +36,8 @@ Mark generated_mark(const checker::Graph& graph, checker::Graph::Node node, cons
   }
   if (first.timeout) mark.title = "after " + duration_text(first.timeout->after);
   mark.subtitle = "unless " + written.name + " decided";
-  if (late_success == v1::OrWaits::IRREVERSIBLE) mark.subtitle = "if " + written.name + " can be withdrawn";
+  if (finisher != nullptr && contract::is_irreversible(*finisher))
+    mark.subtitle = "if " + written.name + " can be withdrawn";
   if (node != origin.first) mark.folded = {graph.label(node)};
   return {mark, graph.next(node).front()};
 }

@@ -29,8 +29,6 @@ bool is_final(const Error* error) {
   return error->reason_class() != ReasonClass::configuration;
 }
 
-bool is_irreversible(const contract::Step& finisher) { return finisher.late_success == v1::OrWaits::IRREVERSIBLE; }
-
 /// The waiting step has lost the answer that had the provider's reference.
 bool lacks_reference(const PlannedStep& finisher, const google::protobuf::Message& pending) {
   return !finisher.correlation.empty() && string_field(pending, finisher.correlation).empty();
@@ -59,7 +57,7 @@ std::vector<Withdrawals::Awaited> Withdrawals::awaited() const {
 }
 
 bool Withdrawals::needs_confirmation() const {
-  return std::ranges::any_of(awaited(), [](const Awaited& one) { return is_irreversible(*one.finisher); });
+  return std::ranges::any_of(awaited(), [](const Awaited& one) { return contract::is_irreversible(*one.finisher); });
 }
 
 void Withdrawals::before_compensation(const detail::StepCode& code) {
@@ -75,9 +73,9 @@ bool Withdrawals::after_rival(const detail::StepCode& code, const google::protob
            !ends_wait(run_.part, outcome, *one.finisher);
   });
   for (const auto& one : ended)
-    if (is_irreversible(*one.finisher) && !confirm(code, one)) return false;
+    if (contract::is_irreversible(*one.finisher) && !confirm(code, one)) return false;
   for (const auto& one : ended)
-    if (!is_irreversible(*one.finisher)) withdraw(code, run_.part.step(one.finisher->name), *one.pending);
+    if (!contract::is_irreversible(*one.finisher)) withdraw(code, run_.part.step(one.finisher->name), *one.pending);
   return true;
 }
 

@@ -1,5 +1,5 @@
 set(short ${PROJECT_SOURCE_DIR}/services/purchase)
-quadrille_contract(errand_contract PROTOS courier.proto decimal.proto deposit.proto errand.proto fallback.proto lease.proto leave.proto numbered.proto recharge.proto
+quadrille_contract(errand_contract PROTOS courier.proto decimal.proto deposit.proto errand.proto fallback.proto lease.proto leave.proto lone_payout.proto numbered.proto recharge.proto
   fallback_pivot.proto open_approval.proto overdue_timer.proto payout.proto pending.proto pending_credit.proto pending_loop.proto pending_orchestrated.proto pending_pivot.proto
   pending_retry.proto pickup.proto reminder_arms_expiry.proto rematch.proto seating.proto second_card.proto signing.proto toll.proto remittance.proto two_loops.proto voucher.proto withdrawal.proto)
 quadrille_merge_messages(errand_contract)

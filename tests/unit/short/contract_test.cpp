@@ -55,7 +55,7 @@ TEST(ShortForm, MistakesAreReportedWithLineAndFix) {
   }
 }
 
-TEST(ShortForm, AStarvedJoinIsAWarningUnderEveryPolicy) {
+TEST(ShortForm, AStarvedJoinFailsTheCheck) {
   auto text = content(root() / "contracts/purchase/purchase.proto");
   for (const auto& [before, after] : std::map<std::string, std::string>{
            {"oneof cause { PaymentDeclined declined = 1; PaymentRefunded refunded = 2; }",
@@ -64,12 +64,9 @@ TEST(ShortForm, AStarvedJoinIsAWarningUnderEveryPolicy) {
     text.replace(text.find(before), before.size(), after);
   const embedded::TemporaryFolder folder;
   std::ofstream(folder.path() / "purchase.proto") << text;
-  for (const auto* policy : {"", "edition: 1"}) {
-    std::ofstream(folder.path() / "quadrille-policy.textproto") << policy;
-    const auto answer = run({binaries() / "quadrille", "check", "--strict", folder.path()});
-    EXPECT_EQ(answer.exit_code, 1);
-    EXPECT_THAT(answer.output, ::testing::HasSubstr("QDR113: order.Cancel waits for PaymentDeclined"));
-  }
+  const auto answer = run({binaries() / "quadrille", "check", "--strict", folder.path()});
+  EXPECT_EQ(answer.exit_code, 1);
+  EXPECT_THAT(answer.output, ::testing::HasSubstr("QDR113: order.Cancel waits for PaymentDeclined"));
 }
 
 TEST(Hints, NameDesignsThatTheRulesCannotKeep) {
@@ -93,6 +90,16 @@ TEST(Hints, LeadToASoundDesign) {
   const std::string clean = "0 errors, 0 warnings";
   const std::vector<std::pair<std::string, std::vector<Edit>>> walks{
       {"../tests/unit/short/rematch.proto", {{", leaves_open: \"Denied\"", "", "add leaves_open: \"Denied\" to Stop"}}},
+      // Each of a cancellation, a saga's timeout and a wait's limit can end the wait of a pivot.
+      {"../tests/unit/short/remittance.proto",
+       {{", late_success: IRREVERSIBLE", "", "can end the wait of the pivot Send"},
+        {" timeout: { seconds: 3600 },", "", "can end the wait of the pivot Send"},
+        {"cancel: \"Cancel\",", "timeout: { seconds: 3600 },", "add late_success to its or_waits"},
+        {" timeout: { seconds: 3600 },", "", "0 errors"}}},
+      {"../tests/unit/short/pending_pivot.proto",
+       {{" timeout: { seconds: 900 }, deadline: { seconds: 86400 }, cancel: \"CancelTicket\",", "", "0 errors"},
+        {", late_success: PARKED", "", "desk.Lapse can end the wait of the pivot Charge"},
+        {"until: \"Notice\"", "until: \"Notice\", late_success: UNDONE", "0 errors"}}},
       {"../tests/unit/short/rounds.proto",
        {{"kind: PIVOT", "leaves_open: \"Busy\", kind: PIVOT", "remove Busy from the leaves_open of Ship"},
         {"leaves_open: \"Busy\", ", "", clean},

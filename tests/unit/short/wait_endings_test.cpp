@@ -1,5 +1,6 @@
 // The ways in which a wait ends: by its notices in any order, by a cancellation, and by its timers.
 #include "leave.steps.hpp"
+#include "lone_payout.steps.hpp"
 #include "quadrille/testing/choreography.hpp"
 #include "quadrille/testing/explore.hpp"
 #include "quadrille/testing/message.hpp"
@@ -208,6 +209,25 @@ TEST(WaitEndings, APayoutIsCancelledOnlyOnceItsBankHasConfirmedThat) {
   system.advance(2min).expect_state(saga, SagaState::cancelled);
   EXPECT_EQ(system.free("wallet", "balance"), 1000);
   EXPECT_EQ(system.free("payouts", "stopped"), 1);
+}
+
+struct UndeclaredPayouts : lone_payout::steps::Payouts {
+  SendResult send(const lone_payout::Pay&, Step&) override { return lone_payout::Sent{}; }
+  Meaning read_send(const lone_payout::Notice&, Reader& reader) override { return reader.succeeded(""); }
+  FinishSendResult finish_send(const lone_payout::Notice&, Step&) override { return lone_payout::PaidOut{}; }
+  lone_payout::Stopped stop(const lone_payout::StopPayout&, Step& step) override {
+    step.give("balance", 1000);
+    return {};
+  }
+};
+
+TEST(WaitEndings, APivotWithoutLateSuccessIsIrreversible) {
+  Choreography system;
+  system.add<UndeclaredPayouts>().when(message<lone_payout::Pay>("id: '1'"));
+  EXPECT_FALSE(is_taken<lone_payout::StopPayout>(system, "id: '1'"));
+  EXPECT_TRUE(is_taken<lone_payout::Notice>(system, "id: '1'"));
+  EXPECT_EQ(system.count<lone_payout::PaidOut>(), 1);
+  EXPECT_EQ(system.free("payouts", "balance"), 0);
 }
 
 struct MailingPayouts : UnstoppablePayouts {

@@ -4,6 +4,7 @@
 #include "checker/unsound.hpp"
 #include "contract/cpp_names.hpp"
 #include "contract/identity.hpp"
+#include "contract/later_results.hpp"
 #include "contract/open_events.hpp"
 #include "contract/undo_loops.hpp"
 #include "contract/waits.hpp"
@@ -329,18 +330,18 @@ void command_without_a_reply(const Context& context, const SagaFlow& saga, Graph
 void undeclared_late_success(const Context& context, const SagaFlow& saga, Graph::Node pivot, Graph::Node rival) {
   const auto& graph = context.graph;
   const auto& step = graph.step(pivot);
-  const bool ends_wait = graph.step(rival).kind != v1::OBSERVER && graph.step(rival).name != step.finishes;
-  if (step.finishes.empty() || step.late_success != v1::OrWaits::LATE_SUCCESS_UNSPECIFIED || !ends_wait) return;
+  const auto* finisher = contract::finisher_of(*graph.model().find_participant(step.participant), step);
+  if (finisher == nullptr || finisher->late_success != v1::OrWaits::LATE_SUCCESS_UNSPECIFIED) return;
+  if (graph.step(rival).kind == v1::OBSERVER || &graph.step(rival) == finisher) return;
   const auto is_reported = [&](const Finding& finding) {
     return finding.code == "QDR163" && finding.about.front() == graph.full_name(pivot);
   };
   if (std::ranges::any_of(context.findings, is_reported)) return;
-  context.add(
-      "QDR163", Severity::error, {pivot, rival},
-      graph.label(rival) + " can end the wait of the pivot " + step.finishes + " while its result is on its way",
-      "add late_success to its or_waits: UNDONE if undo_late_" + contract::snake_case(step.finishes) +
-          " can reverse it, PARKED if an operator can, or IRREVERSIBLE, as for a payout",
-      {}, saga.saga().name);
+  context.add("QDR163", Severity::error, {pivot, rival},
+              graph.label(rival) + " can end the wait of the pivot " + step.name + " while its result is on its way",
+              "add late_success to its or_waits: UNDONE if undo_late_" + contract::snake_case(step.name) +
+                  " can reverse it, PARKED if an operator can, or IRREVERSIBLE, as for a payout",
+              {}, saga.saga().name);
 }
 
 /// QDR110: `settles` between an observer and a reminder would do nothing.
