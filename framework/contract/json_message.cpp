@@ -1,6 +1,5 @@
 #include "contract/json_message.hpp"
 
-#include "core/lenient_json.hpp"
 #include "core/strict_json.hpp"
 #include "core/text_file.hpp"
 
@@ -116,17 +115,16 @@ bool contains_nul(const json& value) {
 std::optional<std::string> read_json_message(std::string_view text, google::protobuf::Message& message) {
   text = without_utf8_mark(text);
   if (text.empty()) return "expected a JSON object, found nothing";
-  const auto normalized = normalize_json(text);
   json document;
   try {
-    document = parse_strict_json(normalized);
+    document = parse_strict_json(text);
     if (!document.is_object()) return std::string("expected a JSON object, found a JSON ") + document.type_name();
     if (contains_nul(document)) return "a string contains \\u0000, which cannot be stored; remove it";
     check_json_object(document, *message.GetDescriptor(), "");
   } catch (const JsonError& error) {
     return error.what();
   }
-  const auto status = google::protobuf::util::JsonStringToMessage(normalized, &message);
+  const auto status = google::protobuf::util::JsonStringToMessage(std::string(text), &message);
   if (status.ok()) return std::nullopt;
   // Newer Protobuf releases refuse an integer such as 1e18. The document has it in plain digits.
   message.Clear();

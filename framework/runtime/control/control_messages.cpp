@@ -5,7 +5,6 @@
 #include "contract/external_json.hpp"
 #include "contract/key_field.hpp"
 #include "core/envelope.hpp"
-#include "core/lenient_json.hpp"
 #include "core/redact.hpp"
 #include "core/strict_json.hpp"
 #include "core/timestamp.hpp"
@@ -169,12 +168,11 @@ control::v1::StepLimit to_wire(const OperatorLimit& limit) {
 }
 
 std::set<std::string> set_fields(const std::string& json, google::protobuf::Message& content) {
-  const auto normalized = normalize_json(json);
   const auto& type = *content.GetDescriptor();
   const std::unique_ptr<google::protobuf::Message> edit(content.New());
-  if (const auto error = contract::read_exact_json(normalized, *edit))
+  if (const auto error = contract::read_exact_json(json, *edit))
     throw will_not_do("it is not a " + std::string(type.full_name()) + " as JSON: " + *error);
-  const auto named = parse_strict_json(normalized);
+  const auto named = parse_strict_json(json);
   apply_edit(named, *edit, content);
   std::set<std::string> names;
   for (int i = 0; i < type.field_count(); ++i)
@@ -183,18 +181,17 @@ std::set<std::string> set_fields(const std::string& json, google::protobuf::Mess
 }
 
 std::string payload_from_json(const WaitingMessage& message, const std::string& json) {
-  const auto normalized = normalize_json(json);
   // What was shown without personal data must not come back as if those words were the data.
-  if (normalized.find("\"(personal)\"") != std::string::npos)
+  if (json.find("\"(personal)\"") != std::string::npos)
     throw will_not_do("it contains the placeholder (personal); leave that field out to keep its value");
   if (is_import(message.message)) return edited_import(message.message.payload, json);
   const auto type = header(message, "ce-type");
   const auto content = new_message(type);
   if (!content) throw will_not_do("this program was not built with event type '" + type + "'");
   const auto edit = new_message(type);
-  if (const auto error = contract::read_exact_json(normalized, *edit))
+  if (const auto error = contract::read_exact_json(json, *edit))
     throw will_not_do("it is not a " + type + " as JSON: " + *error);
-  const auto named = parse_strict_json(normalized);
+  const auto named = parse_strict_json(json);
   if (content->ParseFromString(message.message.payload) && !named.contains(contract::bytes_member))
     apply_edit(named, *edit, *content);
   else

@@ -97,24 +97,19 @@ TEST_F(CommandRequests, SpellingsOfOneRequestStartOneSaga) {
   EXPECT_EQ(events().size(), 1U);
 }
 
-// A known key with another command would get 422, so an equal response shows an equal meaning.
-TEST_F(CommandRequests, LenientFormsOfTheFirstReleaseMeanTheSameAsStrictJson) {
-  const auto strict = replaced(body_, {{"ada", R"(a\"d'a, }\t\u000b: \\)"}});
-  const auto first = post(strict);
-  ASSERT_EQ(first.status, 201) << first.body;
-  for (const auto& edit : Replacements{{"2500}", "2500 ,\n}"},
-                                       {"\"item\":", "item :"},
+TEST_F(CommandRequests, TextThatOnlyResemblesJsonIsRefusedWithItsPlace) {
+  for (const auto& edit : Replacements{{"2500}", "2500 ,}"},
+                                       {"\"item\":", "item:"},
                                        {"\"amount_cents\"", "'amountCents'"},
-                                       {R"("a\"d'a, }\t\u000b: \\")", R"('a"d\'a, }\t\v: \\')"},
-                                       {R"('a, }\t)", "\\'a\\, }\t"},
-                                       {"1,", "1.,\f"},
-                                       {"2500", "02500.0"},
-                                       {"2500", "25.e2"}}) {
-    ASSERT_THAT(strict, HasSubstr(edit.first));
-    EXPECT_EQ(post(replaced(strict, {edit})).body, first.body) << edit.second;
+                                       {"ada", "a\tda"},
+                                       {"2500", "2500."}}) {
+    ASSERT_THAT(body_, HasSubstr(edit.first));
+    const auto refused = post(replaced(body_, {edit}));
+    EXPECT_EQ(refused.status, 400) << edit.second;
+    EXPECT_THAT(refused.body, HasSubstr("column")) << edit.second;
   }
-  EXPECT_EQ(post(strict, "k", {{"Content-Encoding", "UTF-8"}}).body, first.body);
-  EXPECT_EQ(events().size(), 1U);
+  EXPECT_TRUE(events().empty());
+  EXPECT_EQ(post(body_, "k", {{"Content-Encoding", "UTF-8"}}).status, 201);
 }
 
 TEST_F(CommandRequests, LargeNumberWithAnExponentIsAcceptedIfItIsExact) {

@@ -170,7 +170,7 @@ TEST_F(ControlPlane, FindsWhatIsStuckAndMendsItWithoutAnyDatabase) {
   EXPECT_TRUE(acts_taken().empty());
 
   in_payments_database("DROP TRIGGER away ON quadrille.holds");
-  std::ofstream(file) << "{amount_cents: '1'}";  // lenient JSON is accepted, and the other fields stay
+  std::ofstream(file) << R"({"amount_cents": "1"})";  // the other fields stay
   const auto dry =
       tool("operator", {"parked", "retry", "--participant", "payment", "--all", "--class", "technical", "--dry-run"});
   EXPECT_EQ(dry.exit_code, 0) << dry.output;

@@ -1,5 +1,4 @@
 // Bytes from a client of the HTTP edge -> a command, to the commit.
-#include "core/lenient_json.hpp"
 #include "memory/memory_broker.hpp"
 #include "memory/memory_store.hpp"
 #include "order/order_service.hpp"
@@ -7,8 +6,6 @@
 #include "runtime/service/service.hpp"
 #include "support/raw_client.hpp"
 #include "unit/fuzz/promise.hpp"
-
-#include <nlohmann/json.hpp>
 
 #include <cstdint>
 #include <optional>
@@ -53,18 +50,9 @@ int port() {
   return storefront->port();
 }
 
-void check_normalizer(std::string_view request) {
-  const auto head_end = request.find("\r\n\r\n");
-  const auto body = request.substr(head_end == std::string_view::npos ? 0 : head_end + 4);
-  const auto normalized = normalize_json(body);
-  if (nlohmann::json::accept(body)) fuzz::expect(normalized == body, "valid JSON stays as it is");
-  if (nlohmann::json::accept(normalized)) fuzz::expect(normalize_json(normalized) == normalized, "one pass is enough");
-}
-
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  check_normalizer({reinterpret_cast<const char*>(data), size});
   support::RawClient client(port());
   static_cast<void>(client.say({reinterpret_cast<const char*>(data), size}));
   client.end();

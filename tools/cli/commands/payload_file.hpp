@@ -1,6 +1,5 @@
 #pragma once
 
-#include "core/lenient_json.hpp"
 #include "core/strict_json.hpp"
 #include "core/text_file.hpp"
 
@@ -12,7 +11,7 @@ namespace quadrille::tool {
 /// The fields that an operator has written into a file, as strict JSON. Throws std::runtime_error.
 inline std::string read_payload_file(const std::string& file) {
   constexpr std::size_t max_mib = 4;
-  auto text = normalize_json(read_text_file(file, max_mib));
+  auto text = read_text_file(file, max_mib);
   try {
     static_cast<void>(parse_strict_json(text));
   } catch (const JsonError& error) {
