@@ -38,6 +38,13 @@ class Outbox {
     entries.resize(std::min(entries.size(), limit));
     return entries;
   }
+  /// The same for the entries behind a position.
+  [[nodiscard]] virtual std::vector<Entry> oldest_after(std::uint64_t position, std::size_t limit) {
+    auto entries = oldest(SIZE_MAX);
+    std::erase_if(entries, [&](const Entry& entry) { return entry.position <= position; });
+    entries.resize(std::min(entries.size(), limit));
+    return entries;
+  }
   /// Removes those whose transaction can be seen; answers which are gone, also those that were. A crash of the database
   /// within the next moments may undo the whole transaction, so nothing belongs into it whose effect has to stay.
   [[nodiscard]] virtual std::vector<std::uint64_t> remove(std::span<const std::uint64_t> positions) = 0;

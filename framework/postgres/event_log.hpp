@@ -39,6 +39,9 @@ class PostgresOutbox final : public Outbox {
   explicit PostgresOutbox(Session& session, std::uint64_t first = 0) : session_(session), first_(first) {}
   [[nodiscard]] std::vector<Entry> oldest(std::size_t limit) override { return oldest_except({}, limit); }
   [[nodiscard]] std::vector<Entry> oldest_except(std::span<const StreamName> streams, std::size_t limit) override;
+  [[nodiscard]] std::vector<Entry> oldest_after(std::uint64_t position, std::size_t limit) override {
+    return PostgresOutbox(session_, position + 1).oldest(limit);
+  }
   [[nodiscard]] std::vector<std::uint64_t> remove(std::span<const std::uint64_t> positions) override;
   [[nodiscard]] std::vector<std::uint64_t> gone(std::span<const std::uint64_t> positions) override;
   [[nodiscard]] Backlog backlog(std::uint64_t most) override;

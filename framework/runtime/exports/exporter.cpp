@@ -106,8 +106,19 @@ void Exporter::note_failure(Transaction& transaction, WaitingMessage& row, const
   say_stuck(transaction, speaker_, row, now);
 }
 
+void Exporter::adopt_outbox() {
+  constexpr std::size_t page = 500;
+  if (!expects_work_ || has_adopted_outbox_) return;
+  for (std::uint64_t after = 0;;) {
+    const auto entries = store_.begin()->outbox().oldest_after(after, page);
+    adopt(entries);
+    if (!Outbox::is_full(entries, page)) break;
+    after = entries.back().position;
+  }
+  has_adopted_outbox_ = true;
+}
+
 void Exporter::adopt(std::span<const Outbox::Entry> entries) {
-  if (!expects_work_) return;
   std::map<std::string, const Event*> events;  // by the id of their copy
   PendingMessages::Filter filter;
   for (const auto& [position, event] : entries)

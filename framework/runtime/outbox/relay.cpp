@@ -261,6 +261,7 @@ std::vector<Outbox::Entry> Relay::take_beside_rejected() {
 
 bool Relay::pass(OutboxSource& source) {
   constexpr std::size_t most_in_a_hurry = 100'000;  // a full stream rejects every event
+  if (settings_.exporter != nullptr) settings_.exporter->adopt_outbox();
   // Rejected events stay at the head of the outbox, and can fill the queue of the log.
   auto entries = rejected_.empty() ? source.take(settings_.batch) : take_beside_rejected();
   const bool there_may_be_more = Outbox::is_full(entries, settings_.batch);
@@ -270,7 +271,6 @@ bool Relay::pass(OutboxSource& source) {
     if (published_.contains(entry.position)) known.push_back(entry.position);
   std::erase_if(entries, [this](const auto& entry) { return published_.contains(entry.position); });
   source.settle(known);
-  if (settings_.exporter != nullptr) settings_.exporter->adopt(entries);
   const auto asked = entries.size();
   const auto stored = publish(std::move(entries), source);
   if (there_may_be_more) next_removal_ = {};  // or the next look would find only these

@@ -99,6 +99,11 @@ Area event_area() {
        [](RandomRows& draw, Transaction& transaction) {
          return Text::of(transaction.outbox().oldest_except(draw.some_of(draw.streams), draw.page()));
        }},
+      {"oldest_after",
+       [](RandomRows& draw, Transaction& transaction) {
+         const auto positions = some_positions(draw);
+         return Text::of(transaction.outbox().oldest_after(positions.empty() ? 0 : positions.front(), draw.page()));
+       }},
       {"gone from the outbox",
        [](RandomRows& draw, Transaction& transaction) {
          return ids_at(draw, transaction.outbox().gone(some_positions(draw)));

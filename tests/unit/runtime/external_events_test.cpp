@@ -12,7 +12,7 @@ namespace {
 
 class ExternalEvents : public EngineBench {
  protected:
-  /// Records it without its copy, as an earlier release does.
+  /// Records it without its copy, as an old format has it.
   std::vector<Outbox::Entry> bill(const std::string& order) {
     auto event = opened(order);  // the two types have their key in the same field
     event.id = order;
@@ -26,13 +26,14 @@ class ExternalEvents : public EngineBench {
     commit([&](Transaction& relay) { static_cast<void>(relay.outbox().remove(std::vector{entries.at(0).position})); });
   }
   std::vector<WaitingMessage> copies() {
-    return memory_.begin()->pending().list(runtime::export_queue("billing"), {}, 9);
+    return memory_.begin()->pending().list(runtime::export_queue("billing"), {}, 999);
   }
+  void restart() { runtime::Exporter(billing_part_, store_, broker_, clock_, log_).adopt_outbox(); }
   /// The row of a new copy after the broker has given that answer.
   WaitingMessage copy_after(Published answer, const std::string& order) {
     broker_.answer = [answer](const Message&) { return answer; };
     const auto entries = bill(order);
-    exporter_.adopt(entries);
+    restart();
     remove_from_outbox(entries);
     exporter_.publish_due();
     return copies().at(0);
@@ -47,12 +48,12 @@ class ExternalEvents : public EngineBench {
 TEST_F(ExternalEvents, AMissingCopyIsQueuedOnceAndFollowsItsEvent) {
   const auto published = bill("a");
   remove_from_outbox(published);
-  exporter_.adopt(published);
+  restart();
   EXPECT_EQ(copies().size(), 0U);
 
   const auto entries = bill("b");
-  exporter_.adopt(entries);
-  exporter_.adopt(entries);
+  restart();
+  restart();
   pass(2s);
   EXPECT_FALSE(exporter_.publish_due());
   ASSERT_EQ(copies().size(), 1U);
@@ -63,6 +64,15 @@ TEST_F(ExternalEvents, AMissingCopyIsQueuedOnceAndFollowsItsEvent) {
   ASSERT_EQ(broker_.calls().size(), 1U);
   EXPECT_EQ(broker_.calls().front().at(0).subject, "store.pack");
   EXPECT_EQ(copies().size(), 0U);
+}
+
+TEST_F(ExternalEvents, TheWholeOutboxIsSearchedForMissingCopiesAtTheStartAndNeverAgain) {
+  for (int order = 0; order < 501; ++order) bill(std::to_string(order));
+  exporter_.adopt_outbox();
+  EXPECT_EQ(copies().size(), 501U);
+  bill("later");
+  exporter_.adopt_outbox();
+  EXPECT_EQ(copies().size(), 501U);
 }
 
 TEST_F(ExternalEvents, ACopyIsStuckAtOnceIfItIsRefusedAndAfterFiveMinutesWithoutAnAnswer) {
