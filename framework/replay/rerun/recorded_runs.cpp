@@ -84,7 +84,6 @@ class RunComparison {
   /// only not checked, unless a provider's response explains it.
   void check_failed_attempt(const Item& item, PlannedRun run) {
     const auto& record = *run.record;
-    if (record.outcome() != StepRecord::FAILED && !plan_.checks_every_attempt) return;
     undo_later_edits(part_, case_, run);
     const auto did = attempt(run, {}, Keep::never);
     auto& earlier = earlier_[&item];
@@ -94,7 +93,7 @@ class RunComparison {
       return;
     }
     const bool is_redacted = std::ranges::any_of(record.effect(), &control::v1::Effect::redacted_result);
-    if (is_redacted && did.watch.unanswerable && plan_.checks_every_attempt)
+    if (is_redacted && did.watch.unanswerable)
       earlier.unchecked.insert("a failed attempt, whose results are redacted; an export needs --with-personal-data");
     if (earlier.judged_differently != nullptr) return;
     if (!did.watch.judged_differently.empty() && !case_.header().keeps_events())
@@ -190,6 +189,9 @@ class RunComparison {
   }
 
   void give_up(const Unplaced& unplaced, Handled handled) {
+    // Only a record shows that the runtime has skipped a step, as it does for a command that is sent again.
+    const bool may_be_skipped = plan_.lacks_skips || unplaced.run.step->declared->is_commanded;
+    if (handled == Handled::surely && may_be_skipped) return stop_line("a record of this step", *unplaced.line);
     end_line(part_, {}, unplaced.did, *unplaced.line);
     if (handled == Handled::perhaps) unplaced.line->set_verdict(casefile::v1::IN_FLIGHT);
   }
@@ -219,7 +221,7 @@ class RunComparison {
       *line.mutable_at() = to_timestamp(time_of(*record));
       line.set_recorded_error(record->error());
       line.set_note(why);
-      if (plan_.checks_every_attempt) line.add_unchecked("a run without events, because " + why);
+      line.add_unchecked("a run without events, because " + why);
     }
   }
 

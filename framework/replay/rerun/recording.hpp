@@ -8,18 +8,17 @@
 #include <map>
 #include <set>
 
-/// The one reader of older and incomplete recordings. It infers what their step records do not say, so that a rerun
-/// can read any case as if the present runtime had recorded it.
+/// Reads a recording for a rerun, also one whose step records have expired or were left out.
 namespace quadrille::rerun {
 
 /// A case as one participant reruns it.
 struct Recording {
-  /// Each of its step records has an outcome. Those of inferred skips follow the case's own, which keep their indexes.
+  /// Each of its step records has an outcome.
   casefile::v1::Case completed;
   /// By trigger and step: the errors of stuck steps, which their events still show when their records have expired.
   std::map<std::pair<std::string, std::string>, std::string> stuck_errors;
-  /// Releases before 0.6.0 ignored some attempts. A case file that passed --strict with them must still do so.
-  bool checks_every_attempt = true;
+  /// It has records in the format without an outcome, in which a skipped step leaves none.
+  bool lacks_skips = false;
   casefile::Past past{};  ///< of the participant's own streams
 };
 

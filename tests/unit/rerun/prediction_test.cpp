@@ -381,7 +381,7 @@ TEST_F(RecordedOutcomes, LetASupersededStepRunIfItsCancellationIsGone) {
   EXPECT_THAT(rerun_steps(one), ::testing::Contains("Charge"));
 }
 
-TEST_F(RecordedOutcomes, AreInferredForAnEndedSagaOfAnEarlierRelease) {
+TEST_F(RecordedOutcomes, LeaveAStepNotCheckedIfTheirFormatHasNoSkips) {
   auto one = cancel_a_queued_order();
   const auto records = one.header().step_record();
   one.mutable_header()->clear_step_record();
@@ -389,9 +389,12 @@ TEST_F(RecordedOutcomes, AreInferredForAnEndedSagaOfAnEarlierRelease) {
     record.clear_outcome();
     if (!record.has_skipped()) *one.mutable_header()->add_step_record() = record;
   }
-  EXPECT_THAT(rerun_steps(one), ::testing::UnorderedElementsAre("Charge", "Refund")) << "it may be in flight";
   one.mutable_header()->set_ended(true);
-  EXPECT_THAT(rerun_steps(one), ElementsAre("Refund"));
+  const auto report = quadrille::rerun::Rerunner(payment_).run(one);
+  std::vector<std::string> verdicts;
+  for (const auto& run : report.run())
+    verdicts.push_back(run.step() + " " + quadrille::casefile::v1::Verdict_Name(run.verdict()));
+  EXPECT_THAT(verdicts, ::testing::UnorderedElementsAre("Charge NOT_RECORDED", "Refund SAME"));
 }
 
 TEST_F(RecordedOutcomes, HaveARefusedCommandWithItsContent) {
@@ -449,6 +452,12 @@ TEST(RecordedResend, IsLeftOutOfARerun) {
   EXPECT_EQ(one.header().step_record(1).outcome(), quadrille::control::v1::StepRecord::RESENT);
   const auto report = quadrille::rerun::Rerunner(parcels).run(one);
   EXPECT_EQ(report.run_size(), 1) << quadrille::casefile::as_text(report);
+
+  one.mutable_header()->clear_step_record();
+  one.mutable_header()->set_ended(true);
+  const auto without_records = quadrille::rerun::Rerunner(parcels).run(one);
+  for (const auto& run : without_records.run())
+    EXPECT_NE(run.verdict(), quadrille::casefile::v1::DIFFERENT) << quadrille::casefile::as_text(without_records);
 }
 
 }  // namespace

@@ -63,7 +63,7 @@ TEST(Rerun, EventsOfOtherSagasAreNotListedAsSteps) {
   EXPECT_EQ(text.find("not run"), std::string::npos) << text;
 }
 
-TEST(Rerun, CountsARunThatItCannotRepeatAsNotCheckedExceptInAnOlderCaseFile) {
+TEST(Rerun, CountsARunThatItCannotRepeatAsNotChecked) {
   shop::payment::PaymentService payment;
   auto one = cases_of(shop::record_shop(payment, 1)).back();
   one.clear_event();
@@ -71,12 +71,10 @@ TEST(Rerun, CountsARunThatItCannotRepeatAsNotCheckedExceptInAnOlderCaseFile) {
   record.set_participant("payment");
   record.set_unobserved_step("Authorize");
   record.set_error("it has crashed the process");
-  for (const std::string release : {"0.5.0", "0.6.0"}) {
-    one.mutable_header()->set_exported_by("quadrille " + release);
-    const auto report = Rerunner(payment).run(one);
-    EXPECT_NE(casefile::as_text(report).find("Authorize: an attempt has left only its error"), std::string::npos);
-    EXPECT_EQ(casefile::is_fully_checked(report), release == "0.5.0");
-  }
+  one.mutable_header()->set_exported_by("quadrille 0.5.0");
+  const auto report = Rerunner(payment).run(one);
+  EXPECT_NE(casefile::as_text(report).find("Authorize: an attempt has left only its error"), std::string::npos);
+  EXPECT_FALSE(casefile::is_fully_checked(report));
 }
 
 TEST(Rerun, RepeatsARedactedAttemptWithTheTriggerThatItHad) {
