@@ -11,28 +11,15 @@ quadrille_program(bench-tracker
   DEPS quadrille::deploy quadrille::shop_load quadrille::saga quadrille::jetstream nlohmann_json::nlohmann_json QuadrilleDep::pqxx CLI11::CLI11)
 add_dependencies(bench-tracker quadrille quadrille-tracker shop-order shop-payment shop-inventory shop-shipping)
 
-# Reading what was recorded.
-quadrille_program(bench-replay
-  SOURCES replay/raw.cpp replay/replay_bench.cpp replay/synthetic.cpp
-  DEPS quadrille::archive quadrille::cases quadrille::embedded quadrille::jetstream quadrille::migrate quadrille::postgres quadrille::traffic
-       quadrille::shop_payment shop_contracts nlohmann_json::nlohmann_json QuadrilleDep::pq QuadrilleDep::nats CLI11::CLI11)
-target_include_directories(bench-replay PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/tools)
-target_compile_definitions(bench-replay PRIVATE QUADRILLE_MIGRATIONS="${PROJECT_SOURCE_DIR}/migrations")
-
 # The data path.
 add_subdirectory(contracts)
 quadrille_program(bench-participant SOURCES path/participant_main.cpp DEPS quadrille::framework bench_contracts)
 quadrille_program(bench-path
-  SOURCES path/figures.cpp path/latency.cpp path/main.cpp path/outage.cpp path/raw_jetstream.cpp path/raw_postgres.cpp path/saga_load.cpp
-          path/sagas.cpp path/soak.cpp path/stand.cpp path/watch.cpp
-  DEPS quadrille::dev quadrille::runtime quadrille::postgres quadrille::jetstream bench_contracts nlohmann_json::nlohmann_json QuadrilleDep::pqxx QuadrilleDep::pq QuadrilleDep::nats
-       CLI11::CLI11 ${quadrille_allocator})
+  SOURCES path/main.cpp path/saga_load.cpp path/soak.cpp path/stand.cpp path/watch.cpp
+  DEPS quadrille::dev quadrille::runtime quadrille::jetstream bench_contracts QuadrilleDep::pqxx QuadrilleDep::nats ${quadrille_allocator})
 target_include_directories(bench-participant PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_include_directories(bench-path PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/tools)
 add_dependencies(bench-path bench-participant)
-
-quadrille_program(bench-lookup SOURCES lookup_bench.cpp DEPS quadrille::shop_load quadrille::jetstream QuadrilleDep::pqxx)
-add_dependencies(bench-lookup quadrille shop-order shop-payment shop-inventory shop-shipping)
 
 quadrille_program(bench-year SOURCES year_bench.cpp DEPS quadrille::shop_load QuadrilleDep::pqxx)
 add_dependencies(bench-year quadrille shop-order shop-payment shop-inventory shop-shipping)
@@ -44,7 +31,7 @@ quadrille_program(bench-growth SOURCES growth/main.cpp DEPS growth_contract quad
 quadrille_program(bench-library SOURCES growth/library.cpp DEPS growth_contract quadrille::framework quadrille::testing QuadrilleDep::pqxx)
 
 add_custom_target(benchmarks)
-add_dependencies(benchmarks bench-checker bench-distance bench-growth bench-library bench-lookup bench-path bench-replay bench-tracker bench-year)
+add_dependencies(benchmarks bench-checker bench-distance bench-growth bench-library bench-path bench-tracker bench-year)
 
 if(PROJECT_IS_TOP_LEVEL)  # a parent project has no purchase_contract
   quadrille_program(bench-purchase SOURCES purchase/main.cpp DEPS purchase_contract quadrille::framework)

@@ -1,13 +1,11 @@
 #include "path/watch.hpp"
 
-#include "path/participants.hpp"
-
 #include <stdexcept>
 #include <thread>
 
 namespace quadrille::bench {
 
-Watch::Watch(const std::string& url, const std::string& subject, bool keep_times) : keep_times_(keep_times) {
+Watch::Watch(const std::string& url, const std::string& subject) {
   if (natsConnection_ConnectTo(&connection_, url.c_str()) != NATS_OK ||
       natsConnection_Subscribe(&subscription_, connection_, subject.c_str(), on_message, this) != NATS_OK)
     throw std::runtime_error("cannot watch " + subject);
@@ -38,21 +36,8 @@ void Watch::await(std::size_t messages) const {
   }
 }
 
-std::map<std::string, std::int64_t> Watch::times() const {
-  const std::scoped_lock lock(mutex_);
-  return times_;
-}
-
 void Watch::on_message(natsConnection*, natsSubscription*, natsMsg* message, void* self) {
   auto& us = *static_cast<Watch*>(self);
-  if (us.keep_times_) {
-    const auto now = monotonic();
-    const char* key = nullptr;
-    if (natsMsgHeader_Get(message, "ce-subject", &key) == NATS_OK && key != nullptr) {
-      const std::scoped_lock lock(us.mutex_);
-      us.times_.emplace(key, now);
-    }
-  }
   natsMsg_Destroy(message);
   ++us.seen_;
 }
