@@ -2,7 +2,7 @@
 name: quadrille-card
 
 x-program: &program
-  image: quadrille:0.8.0
+  image: quadrille:0.9.0
   pull_policy: never
   read_only: true
   cap_drop: [ALL]
@@ -78,7 +78,7 @@ services:
     volumes: ["./nats:/etc/nats:ro", "permissions:/etc/nats-permissions:ro", "./entrypoint:/usr/lib/quadrille/entrypoint:ro", "nats-3:/data"]
 
   postgres:
-    image: postgres:19.0-trixie
+    image: postgres:18.7-trixie
     # Refuses the files of another major version, instead of creating an empty database beside them.
     entrypoint:
       - sh

@@ -53,7 +53,7 @@ postgres_checks_its_volume() {
   mkdir "$volume"
   test "$("${command[@]}")" = 'postgres -c port=1'
   # Images before 18 wrote to the root of the volume.
-  for other in 15:. 18:18/docker 99:99/docker; do
+  for other in 15:. 17:17/docker 99:99/docker; do
     install -D /dev/stdin "$volume/${other#*:}/PG_VERSION" <<<"${other%:*}"
     before=$(find "$volume")
     refuses "has the data of PostgreSQL ${other%:*} " "${command[@]}"

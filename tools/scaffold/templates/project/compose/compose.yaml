@@ -80,7 +80,7 @@ services:
       interval: 5s
       retries: 12
   postgres:
-    image: postgres:19.0-trixie
+    image: postgres:18.7-trixie
     # Refuses the files of another major version, instead of creating an empty database beside them.
     entrypoint:
       - sh
