@@ -1,7 +1,7 @@
-# Data and a project from each released version. Never edit the data or the contracts in released/.
+# Data and a program from each released version. Never edit the data or the contracts in released/.
 quadrille_tests(compatibility_tests IN system_test
   SOURCES format_2_test.cpp format_3_test.cpp format_4_test.cpp format_5_test.cpp format_6_test.cpp format_7_test.cpp
-          format_8_test.cpp own_objects_test.cpp released_data_test.cpp
+          format_8_test.cpp format_9_test.cpp own_objects_test.cpp released_data_test.cpp
   DEPS quadrille::embedded quadrille::jetstream nlohmann_json::nlohmann_json OpenSSL::Crypto QuadrilleDep::httplib)
 
 # Source code that released programs may contain. These tests need no servers.
@@ -19,10 +19,4 @@ quadrille_program(rolling-upgrade SOURCES card_upgrade.cpp pending_upgrade.cpp r
        QuadrilleDep::pqxx)
 add_dependencies(rolling-upgrade quadrille card ${shop})
 
-if(NOT QUADRILLE_SANITIZE)  # the project is built without sanitizers and could not link
-  add_test(NAME ReleasedProject.BuildsAndPassesItsTests
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build_project ${PROJECT_BINARY_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/released/1/program)
-  # COST starts this long test first.
-  set_tests_properties(ReleasedProject.BuildsAndPassesItsTests PROPERTIES LABELS integration TIMEOUT 1800 COST 300 PROCESSORS 3
-    ENVIRONMENT "${project_toolchain}")
-endif()
+add_subdirectory(released)

@@ -116,13 +116,8 @@ TEST_F(ReleasedCatering, MigratesWithoutChangingRows) {
   }
 }
 
-// One test does all that needs the program, so that it is built once.
-TEST_F(ReleasedCatering, ProgramBuildsRerunsItsCaseAndEndsTheSixSagasInFlight) {
-#ifdef QUADRILLE_SANITIZED
-  GTEST_SKIP() << "the project is built without sanitizers and could not link";
-#endif
-  // The default compiler need not be the one that built the framework.
-  const auto programs = build_program({{"LDFLAGS", project_toolchain().at("LDFLAGS")}});
+TEST_F(ReleasedCatering, ProgramRerunsItsCaseAndEndsTheSixSagasInFlight) {
+  const auto programs = released_programs();
   std::vector<std::string> rerun{"case", "run", "--strict", released(2, "done.case")};
   for (const auto& name : caterers) rerun.push_back("--participant=" + name + "=" + (programs / name).string());
   output_of(tool(rerun));

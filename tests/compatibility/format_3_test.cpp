@@ -98,13 +98,8 @@ TEST_F(ReleasedRental, MigratesWithoutChangingRows) {
               ::testing::AllOf(HasSubstr(":Charge:do:k"), HasSubstr(":Tip:do")));
 }
 
-// One test does all that needs the program, so that it is built once.
-TEST_F(ReleasedRental, ProgramBuildsRerunsItsCaseAndEndsTheFiveSagasInFlight) {
-#ifdef QUADRILLE_SANITIZED
-  GTEST_SKIP() << "the project is built without sanitizers and could not link";
-#endif
-  const auto programs = build_program(project_toolchain());
-  output_of(run({programs / "rental_test"}));
+TEST_F(ReleasedRental, ProgramRerunsItsCaseAndEndsTheFiveSagasInFlight) {
+  const auto programs = released_programs();
   expect_all_but_the_refund_to_be_the_same(released(3, "refused.case"), rental_services, programs / "rental");
   for (const auto& name : rental_services) migrate(name);
 

@@ -133,13 +133,8 @@ TEST_F(ReleasedFerry, MigratesWithoutChangingRows) {
               ::testing::AllOf(HasSubstr(keys.at("unknown")), HasSubstr(keys.at("overdue"))));
 }
 
-// One test does all that needs the program, so that it is built once.
-TEST_F(ReleasedFerry, ProgramBuildsRerunsItsCasesAndEndsTheFiveSagasInFlight) {
-#ifdef QUADRILLE_SANITIZED
-  GTEST_SKIP() << "the project is built without sanitizers and could not link";
-#endif
-  const auto programs = build_program(project_toolchain());
-  output_of(run({"env", "-C", released(4, "program"), programs / "ferry_test"}));
+TEST_F(ReleasedFerry, ProgramRerunsItsCasesAndEndsTheFiveSagasInFlight) {
+  const auto programs = released_programs();
   const std::string ferry = programs / "ferry";
   expect_all_but_the_refund_to_be_the_same(released(4, "barred.case"), ferry_services, ferry);
   output_of(tool({"case", "run", "--strict", released(4, "twice.case"), "--participant=counter=" + ferry,

@@ -157,13 +157,8 @@ TEST_F(ReleasedFlorist, MigratesWithoutChangingRows) {
               ::testing::AllOf(HasSubstr(charges.at("held").key), HasSubstr(charges.at("rekeyed").key)));
 }
 
-// One test does all that needs the program, so that it is built once.
-TEST_F(ReleasedFlorist, ProgramBuildsRerunsItsCasesAndEndsTheEightSagasInFlight) {
-#ifdef QUADRILLE_SANITIZED
-  GTEST_SKIP() << "the project is built without sanitizers and could not link";
-#endif
-  const auto programs = build_program(project_toolchain());
-  output_of(run({"env", "-C", released(5, "program"), programs / "florist_test"}));
+TEST_F(ReleasedFlorist, ProgramRerunsItsCasesAndEndsTheEightSagasInFlight) {
+  const auto programs = released_programs();
   rerun_florist_case("short.case", {"shop", "till", "greenhouse"}, programs / "florist");
   rerun_florist_case("june.case", {"planner", "crew"}, programs / "florist");
 

@@ -253,13 +253,8 @@ TEST_F(ReleasedTheatre, MigratesWithoutChangingRows) {
   }
 }
 
-// One test does all that needs the program, so that it is built once.
-TEST_F(ReleasedTheatre, ProgramBuildsRerunsItsCasesAndEndsTheSagasInFlight) {
-#ifdef QUADRILLE_SANITIZED
-  GTEST_SKIP() << "the project is built without sanitizers and could not link";
-#endif
-  const auto programs = build_program(project_toolchain());
-  output_of(run({"env", "-C", released(6, "program"), programs / "theatre_test"}));
+TEST_F(ReleasedTheatre, ProgramRerunsItsCasesAndEndsTheSagasInFlight) {
+  const auto programs = released_programs();
   for (const auto* file : {"undone.case", "lost.case"})
     rerun_theatre_case(file, {"booth", "till", "hall"}, programs / "theatre");
   rerun_theatre_case("fog.case", {"agent", "garage"}, programs / "theatre");

@@ -234,13 +234,8 @@ TEST_F(ReleasedLaundry, MigratesWithoutChangingRows) {
   }
 }
 
-// One test does all that needs the program, so that it is built once.
-TEST_F(ReleasedLaundry, ProgramBuildsRerunsItsCasesAndEndsTheSagasInFlight) {
-#ifdef QUADRILLE_SANITIZED
-  GTEST_SKIP() << "the project is built without sanitizers and could not link";
-#endif
-  const auto programs = build_program(project_toolchain());
-  output_of(run({programs / "laundry_test"}));
+TEST_F(ReleasedLaundry, ProgramRerunsItsCasesAndEndsTheSagasInFlight) {
+  const auto programs = released_programs();
   rerun_the_cases(programs / "laundry");
 
   const std::map<std::string, std::string> parked{{"till", parked_message("till")},

@@ -1,31 +1,19 @@
 // The data and the program of format 8: every kind of pending message, timer, withdrawal and command retry in flight.
-#include "compatibility/released_system.hpp"
-#include "support/mock_provider.hpp"
+#include "compatibility/released_ledger.hpp"
 
 #include <algorithm>
 #include <atomic>
-#include <iterator>
 
 namespace quadrille {
 namespace {
 
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
-using ::testing::UnorderedElementsAre;
 
-const std::vector<std::string> printshop_services{"desk", "till", "press", "kiosk", "cashier", "stock"};
 constexpr int printshop_events = 157;
 constexpr const char* large_job = "9007199254740993";
 
-/// What must have happened in the end, with all that the sample has done. Each member is a list of words.
-struct PrintshopEntry {
-  std::string keys;
-  std::string events;
-  std::string cash_book{};
-  std::string applied_calls{};
-};
-
-std::vector<PrintshopEntry> printshop_ledger() {
+std::vector<LedgerEntry> printshop_ledger() {
   const auto polls = [](int rounds) {
     std::string events;
     while (rounds-- > 0) events += " Deferred Woken";
@@ -58,22 +46,6 @@ std::vector<PrintshopEntry> printshop_ledger() {
       {"item", "Asked Listed Listed Priced Priced Quoted"}};
 }
 
-using Words = std::multiset<std::string>;
-using WordsByKey = std::map<std::string, Words>;
-
-Words words_in(const std::string& text) {
-  std::istringstream stream(text);
-  return {std::istream_iterator<std::string>(stream), {}};
-}
-
-WordsByKey ledger_column(std::string PrintshopEntry::* column) {
-  WordsByKey wanted;
-  for (const auto& entry : printshop_ledger())
-    for (const auto& key : words_in(entry.keys))
-      if (!(entry.*column).empty()) wanted[key] = words_in(entry.*column);
-  return wanted;
-}
-
 TEST(ReleasedPrintshopFiles, ArchiveAndCaseOpen) {
   const auto archive = released(8, "printshop.qarc");
   output_of(tool({"archive", "verify", archive}));
@@ -82,45 +54,18 @@ TEST(ReleasedPrintshopFiles, ArchiveAndCaseOpen) {
   EXPECT_THAT(output_of(tool({"case", "show", released(8, "printed.case")})), HasSubstr("refused"));
 }
 
-class ReleasedPrintshop : public ReleasedSystem {
+class ReleasedPrintshop : public ReleasedLedger {
  protected:
-  ReleasedPrintshop() : ReleasedSystem(8) {
-    for (const auto& name : printshop_services) {
-      load_participant(name);
-      // Every stored time moves by the age of the sample. Then the waits for a retry or a provider are over, and so is
-      // the hour of the sale `expired`.
+  /// The waits for a retry or a provider are over, and so is the hour of the sale `expired`.
+  ReleasedPrintshop()
+      : ReleasedLedger(8, {"desk", "till", "press", "kiosk", "cashier", "stock"}, printshop_ledger(),
+                       "2027-01-05 03:09:48+00") {
+    for (const auto& name : services_)
       sql(name, R"(
-          DO $$ DECLARE one record; BEGIN
-            FOR one IN SELECT table_name, column_name FROM information_schema.columns
-                       WHERE table_schema = 'quadrille' AND data_type LIKE 'timestamp%'
-                         AND table_name IN ('waiting', 'deadlines', 'calls', 'idempotency_keys', 'attempts') LOOP
-              EXECUTE format('UPDATE quadrille.%I SET %I = %2$I + (now() - %L::timestamptz)', one.table_name,
-                             one.column_name, '2027-01-05 03:09:48+00');
-            END LOOP;
-          END $$;
-          UPDATE quadrille.waiting SET headers = decode(regexp_replace(encode(headers, 'escape'), '(?<=Keep-Until\\000).{19}',
-            to_char(now() AT TIME ZONE 'UTC' + interval '23 hours', 'YYYY-MM-DD"T"HH24:MI:SS')), 'escape');
-          UPDATE quadrille.leases SET expires_at = now();
           UPDATE quadrille.waiting SET due_at = now() WHERE state = 1 AND waits_for <> 'saga';
           UPDATE quadrille.deadlines SET due_at = now() WHERE step = 'Wake' OR step ~ ':(withdraw|resume)'
             OR (step, key) IN (('Remind', 'reminded'), ('Remind', 'stuck'), ('Expire', 'expired')))");
-    }
-    std::ofstream(folder() / "signing") << signing_key;
-    std::ofstream(token_file()) << "the token of the released printshop";
     providers_.answer_with([this](const auto& request) { return answer_as_providers(request); });
-  }
-
-  [[nodiscard]] std::string token_file() const { return folder() / "token"; }
-
-  void migrate_printshop(const std::string& name) {
-    migrate(name, {"--participant", name, "--migrations", released(8, "program/migrations")});
-  }
-
-  static void rerun_case(const std::string& file, const std::vector<std::string>& names, const std::string& program) {
-    std::vector<std::string> arguments{"case", "run", "--strict", released(8, file)};
-    for (const auto& name : names)
-      arguments.push_back(std::string("--participant=").append(name).append("=" + program));
-    output_of(tool(arguments));
   }
 
   /// Both polls are past 12 hops without their discount. The cashier keeps the limit under which its timers got stuck.
@@ -130,8 +75,8 @@ class ReleasedPrintshop : public ReleasedSystem {
                         {{"QUADRILLE_BANK_URL", providers_.url()},
                          {"QUADRILLE_PRESS_URL", providers_.url()},
                          {"QUADRILLE_CARDS_URL", providers_.url()},
-                         {"QUADRILLE_BANK_KEY_FILE", folder() / "signing"},
-                         {"QUADRILLE_CARDS_KEY_FILE", folder() / "signing"}},
+                         {"QUADRILLE_BANK_KEY_FILE", signing_key_file()},
+                         {"QUADRILLE_CARDS_KEY_FILE", signing_key_file()}},
                         {"--max-hops=12", "--cashier.max-attempts=2", "--press.metrics-listen=" + press});
     ASSERT_TRUE(becomes_ready("http://" + press));
   }
@@ -199,85 +144,13 @@ class ReleasedPrintshop : public ReleasedSystem {
       EXPECT_EQ(send("cashier", "/tip", tip, {{"sale_id", tip}, {"cents", 50}}), 201) << tip;
   }
 
-  void expect_the_events_and_the_cash_book() {
-    const auto wanted = ledger_column(&PrintshopEntry::events);
-    eventually([&] { return events_by_key() == wanted; });
-    for (const auto& name : printshop_services)
-      EXPECT_TRUE(eventually([&] { return sql(name, "SELECT reason FROM quadrille.waiting").empty(); })) << name;
-    EXPECT_EQ(events_by_key(), wanted);
+  void expect_the_cash_book() {
     WordsByKey book;
     add_pairs(sql("cashier", "SELECT key || ' ' || what FROM cash_book"), book);
-    EXPECT_EQ(book, ledger_column(&PrintshopEntry::cash_book));
-    EXPECT_THAT(aggregates_of_listed_calls(), ::testing::IsEmpty());
-  }
-
-  /// A provider applies each key once, also if its answer was lost.
-  void expect_the_calls() const {
-    std::set<Call> stored;
-    std::set<Call> applied;
-    std::ifstream file(released(8, "provider.txt"));
-    Call earlier;
-    for (std::string status; file >> status >> earlier.key >> earlier.path >> earlier.body;) {
-      stored.insert(earlier);
-      if (status == "200" || status == "502" || status == "-") applied.insert(earlier);
-    }
-    Words repeated;
-    for (const auto& request : providers_.requests()) {
-      const Call call{request.header("idempotency-key"), path_of(request), request.body};
-      if (call.key.empty()) continue;
-      if (stored.contains(call)) repeated.insert(call.path + " " + call.subject());
-      applied.insert(call);
-    }
-    EXPECT_THAT(repeated, ElementsAre("/captures capture", "/charges cut", "/charges paused", "/charges unknown",
-                                      "/reminders reminded", "/returns late", "/returns sold-out", "/tips tip-cut",
-                                      "/tips tip-unknown", "/withdrawals owed", "/withdrawals unsure"));
-    WordsByKey found;
-    for (const auto& call : applied) found[call.subject()].insert(call.path.substr(1));
-    EXPECT_EQ(found, ledger_column(&PrintshopEntry::applied_calls));
-  }
-
-  /// Bags, tips and payouts belong to no saga.
-  static void expect_every_saga_to_have_ended(const std::string& tracker) {
-    std::map<std::string, std::string> ends;
-    for (const auto& [key, events] : ledger_column(&PrintshopEntry::events)) {
-      if (!events.contains("Accepted") && !events.contains("Sold") && !events.contains("Asked")) continue;
-      ends[key] = events.contains("Cancelled") || events.contains("Voided") ? "CANCELLED" : "COMPLETED";
-    }
-    std::map<std::string, std::string> states;
-    eventually([&] {
-      const auto response = httplib::Client(tracker).Get("/api/summaries?limit=1000");
-      const auto page = nlohmann::json::parse(response ? response->body : "{}");
-      for (const auto& saga : page.value("sagas", nlohmann::json::array()))
-        if (!saga.value("saga", "").empty()) states[saga.at("key")] = saga.at("state");
-      return states == ends;
-    });
-    EXPECT_EQ(states, ends);
+    EXPECT_EQ(book, ledger_column(&LedgerEntry::cash_book));
   }
 
  private:
-  using Mock = support::MockProvider;
-  static constexpr std::string_view signing_key = "the key of all webhooks.";
-
-  struct Call {
-    std::string key;
-    std::string path;
-    std::string body;
-    auto operator<=>(const Call&) const = default;
-
-    /// The sale, or the job of the receipt.
-    [[nodiscard]] std::string subject() const {
-      const auto json = nlohmann::json::parse(body);
-      return json.contains("sale") ? json.value("sale", "") : json.value("receipt", "r").substr(1);
-    }
-  };
-
-  struct Parked {
-    std::string participant;
-    std::string id;
-  };
-
-  static std::string path_of(const Mock::Request& request) { return request.line().substr(request.line().find('/')); }
-
   /// They accept everything, but the charge of `ahead` is pending, and job 6 is never printed.
   Mock::Reply answer_as_providers(const Mock::Request& request) {
     const auto body = nlohmann::json::parse(request.body.empty() ? "{}" : request.body);
@@ -292,44 +165,8 @@ class ReleasedPrintshop : public ReleasedSystem {
     return Mock::reply(200, answer.dump());
   }
 
-  void notify(const std::string& name, const std::string& path, const nlohmann::json& notice) const {
-    const auto body = notice.dump();
-    const auto response =
-        client(name).Post(path, {{"Signature", hex_signature(signing_key, body)}}, body, "application/json");
-    EXPECT_EQ(response ? response->status : 0, 200) << body;
-  }
-
-  /// By key and step.
-  [[nodiscard]] std::map<std::string, Parked> parked_messages() const {
-    std::map<std::string, Parked> found;
-    for (const auto& one :
-         nlohmann::json::parse(output_of(tool({"parked", "list", "--format=json", "--nats-url", nats_url()}))))
-      found[one.value("key", "") + " " + one.value("step", "")] = {one.at("participant"), one.at("message_id")};
-    return found;
-  }
-
-  static void add_pairs(const std::string& lines, WordsByKey& found) {
-    std::istringstream stream(lines);
-    for (std::string key, word; stream >> key >> word;) found[key].insert(word);
-  }
-
-  /// The events of a shelf name their sale in the field that follows their key. The generated requests to
-  /// cancel are left out.
-  WordsByKey events_by_key() {
-    WordsByKey found;
-    for (const auto& name : printshop_services)
-      add_pairs(sql(name, R"(
-          SELECT CASE source WHEN 'stock' THEN convert_from(substring(payload FROM get_byte(payload, 1) + 5
-                                                            FOR get_byte(payload, get_byte(payload, 1) + 3)), 'UTF8')
-                 ELSE key END || ' ' || regexp_replace(type, '.*\.', '')
-          FROM quadrille.events WHERE category <> 'supervision' AND type !~ '(CancelRequested|Expired)$')"),
-                found);
-    return found;
-  }
-
   std::atomic<bool> puts_off_job_7_ = true;
   std::atomic<int> put_off_inquiries_ = 0;
-  Mock providers_;
 };
 
 TEST_F(ReleasedPrintshop, MigratesWithoutChangingRows) {
@@ -348,25 +185,20 @@ TEST_F(ReleasedPrintshop, MigratesWithoutChangingRows) {
       "SELECT id::text, split_part(replace(step, 'cancelled ', ''), ':', 1), key, saga_id FROM quadrille.deadlines "
       "UNION ALL SELECT message_id, step, aggregate, saga_id FROM quadrille.waiting WHERE consumer = '/timers' ORDER "
       "BY 1";
-  for (const auto& name : printshop_services) {
+  for (const auto& name : services_) {
     const auto before = sql(name, rows) + sql(name, timers);
     ASSERT_NE(before, "");
-    migrate_printshop(name);
+    migrate_with_own_tables(name);
     EXPECT_EQ(sql(name, rows) + sql(name, timers), before) << name;
   }
 }
 
-// One test does all that needs the program, so that it is built once.
-TEST_F(ReleasedPrintshop, ProgramBuildsRerunsItsCasesAndEndsAllWorkInFlight) {
-#ifdef QUADRILLE_SANITIZED
-  GTEST_SKIP() << "the project is built without sanitizers and could not link";
-#endif
-  const auto programs = build_program(project_toolchain());
-  output_of(run({programs / "printshop_test"}));
-  rerun_case("printed.case", {"desk", "till", "press"}, programs / "printshop");
-  rerun_case("dropped.case", {"kiosk", "cashier", "stock"}, programs / "printshop");
+TEST_F(ReleasedPrintshop, ProgramRerunsItsCasesAndEndsAllWorkInFlight) {
+  const auto programs = released_programs();
+  rerun_strictly({released(8, "printed.case")}, {"desk", "till", "press"}, programs / "printshop");
+  rerun_strictly({released(8, "dropped.case")}, {"kiosk", "cashier", "stock"}, programs / "printshop");
 
-  for (const auto& name : printshop_services) migrate_printshop(name);
+  for (const auto& name : services_) migrate_with_own_tables(name);
   restore_jetstream();
   EXPECT_EQ(std::ssize(payloads("EVT", "evt.>")), printshop_events);
   create_the_stream_for_copies();
@@ -377,12 +209,13 @@ TEST_F(ReleasedPrintshop, ProgramBuildsRerunsItsCasesAndEndsAllWorkInFlight) {
   ASSERT_NO_FATAL_FAILURE(act_as_operator(tracker)) << log();
   act_as_providers_and_clients();
 
-  expect_the_events_and_the_cash_book();
-  expect_the_calls();
-  expect_every_saga_to_have_ended(tracker);
-  std::vector<std::string> quotes;
-  for (const auto& copy : payloads("BOOKS", "books.>")) quotes.push_back(nlohmann::json::parse(copy).at("sale_id"));
-  EXPECT_THAT(quotes, UnorderedElementsAre("copied", "item"));
+  expect_the_events_and_nothing_pending();
+  expect_the_cash_book();
+  expect_the_calls({"captures capture", "charges cut", "charges paused", "charges unknown", "reminders reminded",
+                    "returns late", "returns sold-out", "tips tip-cut", "tips tip-unknown", "withdrawals owed",
+                    "withdrawals unsure"});
+  expect_every_saga_to_have_ended(tracker, "Completed HandedOver Quoted", "Cancelled Voided");
+  expect_the_copies_of_the_quotes();
   EXPECT_EQ(get_json("desk", "/completed/7").at("inks").size(), 5U) << "the stored row of the job has an array";
 }
 

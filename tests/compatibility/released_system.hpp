@@ -28,6 +28,9 @@ inline std::string released(int format, const std::string& file) {
   return root() / "tests/compatibility/released" / std::to_string(format) / file;
 }
 
+/// The folder of the programs of all formats but the newest.
+inline std::filesystem::path released_programs() { return build_folder() / "released"; }
+
 inline std::string output_of(const Answer& answer) {
   if (answer.exit_code != 0)
     throw std::runtime_error("exit code " + std::to_string(answer.exit_code) + ":\n" + answer.output);
@@ -130,22 +133,6 @@ class ReleasedSystem : public ::testing::Test {
 
   [[nodiscard]] std::map<std::string, std::string> settings_of(const std::string& name) const {
     return {{"QUADRILLE_NATS_URL", nats_url()}, {"QUADRILLE_DATABASE_URL", service_url(name)}};
-  }
-
-  /// Builds the released project against an installation of this build. Returns the folder of its programs.
-  [[nodiscard]] std::filesystem::path build_program(std::map<std::string, std::string> toolchain) const {
-    // The project asks for C++20, in which CMake's probes cannot use the shared precompiled header. They do not get the
-    // flags of a build type.
-    const auto flags = "-DCMAKE_CXX_FLAGS_SHARED=" + std::exchange(toolchain["CXXFLAGS"], {});
-    // The folder is kept, so that the next run compiles only what changed.
-    const auto kept = build_folder() / ("released-" + std::to_string(format_));
-    std::filesystem::remove_all(kept / "prefix");
-    output_of(run({"cmake", "--install", build_folder(), "--prefix", kept / "prefix"}));
-    output_of(run({"cmake", "-S", released(format_, "program"), "-B", kept / "build", "-G", "Ninja",
-                   "-DCMAKE_PREFIX_PATH=" + (kept / "prefix").string(), "-DCMAKE_BUILD_TYPE=Shared", flags},
-                  toolchain));
-    output_of(run({"ninja", "-C", kept / "build", "-j1"}));
-    return kept / "build";
   }
 
   void launch(std::vector<std::string> arguments, std::map<std::string, std::string> settings) {
@@ -280,6 +267,7 @@ class ReleasedSystem : public ::testing::Test {
     return postgres_->conninfo(name, name, password);
   }
   [[nodiscard]] std::string owner_url(const std::string& database) const { return postgres_->conninfo(database); }
+  [[nodiscard]] int format() const { return format_; }
   [[nodiscard]] std::string nats_url() const { return nats_->url(); }
   [[nodiscard]] std::filesystem::path folder() const { return folder_.path(); }
   [[nodiscard]] std::string log() const { return content(folder() / "log"); }
