@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(quadrille VERSION 0.8.0 LANGUAGES CXX DESCRIPTION "Event-sourced choreography for sagas over NATS JetStream and PostgreSQL")
+project(quadrille VERSION 0.9.0 LANGUAGES CXX DESCRIPTION "Event-sourced choreography for sagas over NATS JetStream and PostgreSQL")
 
 include(CMakeDependentOption)
 option(QUADRILLE_TOOLS "Build the command-line tool and the tracker" ${PROJECT_IS_TOP_LEVEL})

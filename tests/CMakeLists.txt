@@ -1,5 +1,5 @@
 include(GoogleTest)
-set(QUADRILLE_PROFILE test)
+set(QUADRILLE_PROFILE unoptimised)
 include(support/ProjectToolchain.cmake)
 add_subdirectory(support)
 
@@ -22,16 +22,39 @@ function(quadrille_test_program name)
     file(GENERATE OUTPUT ${script} CONTENT "add_suites([==[$<TARGET_FILE:${name}>]==] [==[${quoted}]==])\n")
     set(suite_scripts ${suite_scripts} ${script} PARENT_SCOPE)
   else()
-    gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60 PROPERTIES ${properties})
+    # tests/campaigns/chaos runs the cluster's test.
+    gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60 TEST_FILTER -ChaosOnACluster.* PROPERTIES ${properties})
   endif()
 endfunction()
 
+# quadrille_keep_suites(PATTERN SOURCES DEPS): removes the test files without such a suite from the variable SOURCES. If
+# none is left, the helpers and the libraries go too. tests/campaigns/sanitizers thus compiles only the tests that it runs.
+function(quadrille_keep_suites pattern sources dependencies)
+  set(kept)
+  foreach(source IN LISTS ${sources})
+    file(STRINGS ${source} tests REGEX "^TEST(_F|_P)?\\((${pattern}),")
+    if(tests OR NOT source MATCHES "_test\\.cpp$")
+      list(APPEND kept ${source})
+    endif()
+  endforeach()
+  if(NOT kept MATCHES "_test\\.cpp")
+    set(kept ${PROJECT_BINARY_DIR}/no_tests.cpp)
+    file(CONFIGURE OUTPUT ${kept} CONTENT "")
+    set(${dependencies} "" PARENT_SCOPE)
+  endif()
+  set(${sources} ${kept} PARENT_SCOPE)
+endfunction()
+
 # quadrille_tests(NAME IN program SOURCES ... DEPS ...): adds tests to a program. A unity build compiles all that have
-# one NAME as one unit, which should need at most 1.4 GB.
+# one NAME as one unit, which should fit the memory of a job in tools/setup/lib/jobs.sh.
 function(quadrille_tests name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "IN" "SOURCES;DEPS")
+  if(DEFINED ENV{QUADRILLE_SUITES} AND NOT arg_IN STREQUAL runtime_test)
+    quadrille_keep_suites("$ENV{QUADRILLE_SUITES}" arg_SOURCES arg_DEPS)
+  endif()
   if(NOT TARGET ${name})
     add_library(${name} OBJECT)
+    set_target_properties(${name} PROPERTIES QUADRILLE_PROFILE test)
     if(QUADRILLE_SANITIZE)
       target_compile_definitions(${name} PRIVATE QUADRILLE_SANITIZED)
     endif()
@@ -52,7 +75,7 @@ quadrille_test_program(traffic_test LABEL contract TIMEOUT 180 RUNS meters)
 quadrille_test_program(system_test LABEL integration TIMEOUT 400
   RUNS ${shop} hasty-checkout orchestrated-checkout orchestrated-parcels orchestrated-shelf orchestrated-till patterns
        project-headers installable quadrille-demo
-       record-shop shop-demo shop-mutant shop-payment-double-void tickets webshop with-shared-servers)
+       shop-demo shop-mutant shop-payment-double-void tickets webshop with-shared-servers)
 quadrille_test_program(browser_test LABEL browser TIMEOUT 700 RUNS ${shop} installable shop-payment-planted)
 quadrille_test_program(chaos_test LABEL chaos TIMEOUT 400 RUNS ${shop} bookkeeper quadrille skewed-clock)
 # Each of these has its own variant of a contract, and one program can hold only one variant.

@@ -22,14 +22,13 @@ endfunction()
 shuffle(${ports_test_TESTS} ${simulation_test_TESTS})
 
 # Compilers.
-weigh(3 200 "Released.*ProgramBuilds" "Installed.(Begins|IsEnough)" "Walkthrough.Finds" ToTest OldSystem)
+weigh(3 200 ReleasedBookshop.ProgramBuilds "Installed.(Begins|IsEnough)" ToTest OldSystem)
 # Clusters and fault campaigns.
 weigh(3 190 Chaos ".*OnACluster" ComposeServers FeatureMix.IsRight)
-# Three NATS servers hold hundreds of elections here, beside eight services.
-weigh(6 210 ChaosOnACluster)
 # Browsers.
 weigh(3 180 Console CardIncident Honest SagaDebugger OnCall Report ReverseProxy)
 # Systems under load.
+weigh(2 170 "Released.*ProgramReruns")
 weigh(2 170 ".*KillNine" Kills Twins GracefulStop RealEffects RealDesigns FaultPoints Incident OperatorIncidents DeploymentGuide CardDeployment)
 # This one also starts an API server.
 weigh(3 170 DeploymentGuide.Kubernetes)

@@ -6,6 +6,7 @@ endforeach()
 quadrille_contract(shop_contracts PROTOS ${shop_protos})
 quadrille_merge_messages(shop_contracts)
 target_compile_options(shop_contracts PRIVATE -g2)  # event fields for `quadrille debug --gdb`
+set_target_properties(shop_contracts PROPERTIES QUADRILLE_PROFILE plain)
 
 # The same flow, conducted.
 set(orchestrated_protos)

@@ -1,7 +1,7 @@
 # The only file that is told where the source tree is: ccache has all others for every clone.
 quadrille_library(places SOURCES places.cpp INCLUDE ${PROJECT_SOURCE_DIR}/tests)
 target_compile_definitions(quadrille_places PRIVATE QUADRILLE_SOURCE_DIR="${PROJECT_SOURCE_DIR}"
-  QUADRILLE_CXX="${CMAKE_CXX_COMPILER}" QUADRILLE_CXXFLAGS="${project_flags}" QUADRILLE_LDFLAGS="${project_link_flags}")
+  QUADRILLE_TOOLCHAIN_FILE="${project_toolchain_file}" QUADRILLE_CXX="${CMAKE_CXX_COMPILER}" QUADRILLE_CXXFLAGS="${project_flags}" QUADRILLE_LDFLAGS="${project_link_flags}")
 
 quadrille_library(test_support
   SOURCES shared_postgres.cpp temporary_database.cpp

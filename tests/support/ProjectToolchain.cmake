@@ -12,6 +12,8 @@ file(CONFIGURE OUTPUT ${headers} CONTENT [[
 #include <chrono>
 #include <filesystem>
 #include <functional>
+
+#include "@PROJECT_SOURCE_DIR@/tools/setup/cmake/library_instances.hpp"
 ]])
 
 set(project_flags "${CMAKE_CXX_FLAGS} -std=gnu++23 -O0 -pthread -DGTEST_HAS_PTHREAD=1")
@@ -39,5 +41,14 @@ quadrille_precompile_as_project(project-headers ${headers})
 string(REGEX REPLACE "^.* .*$" "'\\0'" quoted_headers "${headers}")
 string(APPEND project_flags " -include ${quoted_headers}")
 string(STRIP "${CMAKE_EXE_LINKER_FLAGS} ${quadrille_linker_flag}" project_link_flags)
+# g++ can load only one precompiled header. Most guides begin with the same project, so they also share a compiler cache.
+set(project_toolchain_file ${CMAKE_CURRENT_BINARY_DIR}/project_toolchain.cmake)
+file(CONFIGURE OUTPUT ${project_toolchain_file} @ONLY CONTENT [[
+set(CMAKE_DISABLE_PRECOMPILE_HEADERS ON)
+if(EXISTS "@QUADRILLE_CCACHE@")
+  set(CMAKE_CXX_COMPILER_LAUNCHER env "CCACHE_DIR=@PROJECT_BINARY_DIR@/project-cache" "CCACHE_BASEDIR=$ENV{HOME}" CCACHE_NOHASHDIR=1
+    CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime "@QUADRILLE_CCACHE@")
+endif()
+]])
 # As environment variables of a test.
-set(project_toolchain "CXX=${CMAKE_CXX_COMPILER}" "CXXFLAGS=${project_flags}" "LDFLAGS=${project_link_flags}")
+set(project_toolchain "CMAKE_TOOLCHAIN_FILE=${project_toolchain_file}" "CXX=${CMAKE_CXX_COMPILER}" "CXXFLAGS=${project_flags}" "LDFLAGS=${project_link_flags}")

@@ -19,7 +19,10 @@ namespace {
 std::filesystem::path build_folder() { return binaries().parent_path(); }
 
 std::map<std::string, std::string> project_toolchain() {
-  return {{"CXX", QUADRILLE_CXX}, {"CXXFLAGS", QUADRILLE_CXXFLAGS}, {"LDFLAGS", QUADRILLE_LDFLAGS}};
+  return {{"CMAKE_TOOLCHAIN_FILE", QUADRILLE_TOOLCHAIN_FILE},
+          {"CXX", QUADRILLE_CXX},
+          {"CXXFLAGS", QUADRILLE_CXXFLAGS},
+          {"LDFLAGS", QUADRILLE_LDFLAGS}};
 }
 
 std::string content(const std::filesystem::path& file) {

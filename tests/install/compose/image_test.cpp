@@ -31,7 +31,7 @@ TEST(Image, OfANewProjectNamesTheOriginWithoutItsLogin) {
   const auto output = in_empty_folder(R"sh(
     git init -q
     git -c user.name=a -c user.email=a@git.example -c commit.gpgsign=false commit -q --allow-empty -m first
-    printf '%s\n' 'cmake_minimum_required(VERSION 3.25)' 'include($ENV{SOURCE}/tools/setup/cmake/QuadrilleOrigin.cmake)' \
+    printf '%s\n' 'cmake_minimum_required(VERSION 4.4)' 'include($ENV{SOURCE}/tools/setup/cmake/QuadrilleOrigin.cmake)' \
       'quadrille_origin(${CMAKE_SOURCE_DIR})' 'message("${git_url} ${git_commit}")' >origin.cmake
     for url in https://{,ada:se@cret@}git.example/a/q git@git.example:a/q ssh://git@git.example:22/a/q \
                /home/ada/q 'https://git.example/q?token=secret'; do

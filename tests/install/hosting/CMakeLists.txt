@@ -1,6 +1,7 @@
 # A project of its own, which `run` builds against an installation.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(house LANGUAGES CXX)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 find_package(quadrille REQUIRED)
 find_package(GTest REQUIRED)

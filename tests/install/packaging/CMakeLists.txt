@@ -18,19 +18,11 @@ set_tests_properties(QuickStart.RunsChangesRepairsAndExtendsTheExample Debugging
   PROPERTIES LABELS integration TIMEOUT 1800 COST 200 PROCESSORS 3
   ENVIRONMENT "${project_toolchain};QUADRILLE_SLOWNESS=${QUADRILLE_SLOWNESS};QUADRILLE_CLUSTER_TEMPLATE=${PROJECT_BINARY_DIR}/cluster-template")
 
-add_test(NAME Dependencies.AreFoundAsStaticPackages COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/static_packages)
-add_test(NAME Dependencies.NewestReleasesCompileTheAdapters COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/newest_libraries)
-add_test(NAME Build.SecondCloneHitsTheCompilerCache COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/second_clone)
-add_test(NAME Build.WorksInAPathWithASpace COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/path_with_a_space)
-add_test(NAME Dependencies.LibpqxxBuiltAsCxx17Links COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/libpqxx_cxx17 ${PROJECT_BINARY_DIR})
-set_tests_properties(Dependencies.AreFoundAsStaticPackages Dependencies.NewestReleasesCompileTheAdapters Build.SecondCloneHitsTheCompilerCache
-  Build.WorksInAPathWithASpace Dependencies.LibpqxxBuiltAsCxx17Links
-  PROPERTIES LABELS integration TIMEOUT 1800 COST 200 PROCESSORS 3 SKIP_RETURN_CODE 77)
-
 # The hosting test builds these files as a project of its own. The linters need their compile commands.
 set(hosting ${CMAKE_CURRENT_SOURCE_DIR}/../hosting)
 quadrille_contract(hosting_contract IMPORT_DIR ${hosting}/contracts ${hosting}/third_party
   PROTOS ${hosting}/contracts/house.proto ${hosting}/third_party/acme/details.proto ${hosting}/third_party/acme/gift.proto)
+quadrille_merge_messages(hosting_contract)
 add_library(hosting_sources OBJECT ${hosting}/main.cpp ${hosting}/service.cpp)
 target_link_libraries(hosting_sources PRIVATE hosting_contract spdlog::spdlog QuadrilleDep::prometheus)
 quadrille_warnings(hosting_sources)

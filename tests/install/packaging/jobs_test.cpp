@@ -35,9 +35,9 @@ class Jobs : public testing::Test {
 
   [[nodiscard]] std::string memory() const { return output_with_cores(1, "usable_memory_mib"); }
 
-  /// The compilers of the presets dev and package, and the slots of CTest.
+  /// The compilers and the slots of CTest.
   [[nodiscard]] std::string jobs_with_cores(int cores) const {
-    return output_with_cores(cores, "echo $(compiler_jobs dev) $(compiler_jobs package) $(test_slots)");
+    return output_with_cores(cores, "echo $(compiler_jobs) $(test_slots)");
   }
 
   void limit_container(const std::string& bytes) const {
@@ -49,21 +49,21 @@ class Jobs : public testing::Test {
   embedded::TemporaryFolder machine_;
 };
 
-TEST_F(Jobs, FollowTheCoresWhereMemoryIsPlentiful) { EXPECT_EQ(jobs_with_cores(2), "2 2 6\n"); }
+TEST_F(Jobs, FollowTheCoresWhereMemoryIsPlentiful) { EXPECT_EQ(jobs_with_cores(2), "2 6\n"); }
 
 TEST_F(Jobs, FollowTheAvailableMemoryOfALaptop) {
   write("proc/meminfo", "MemTotal: 8388608 kB\nMemAvailable: 6291456 kB");
-  EXPECT_EQ(jobs_with_cores(16), "4 3 10\n");
+  EXPECT_EQ(jobs_with_cores(16), "2 10\n");
 }
 
 TEST_F(Jobs, FollowTheLimitOfAContainer) {
   limit_container("4294967296");
-  EXPECT_EQ(jobs_with_cores(16), "2 2 6\n");
+  EXPECT_EQ(jobs_with_cores(16), "1 6\n");
 }
 
 TEST_F(Jobs, AreAtLeastOne) {
   limit_container("268435456");
-  EXPECT_EQ(jobs_with_cores(16), "1 1 1\n");
+  EXPECT_EQ(jobs_with_cores(16), "1 1\n");
 }
 
 TEST_F(Jobs, TakeTheLowestLimitOfACgroupAndItsAncestors) {
@@ -102,7 +102,7 @@ TEST_F(Jobs, LimitTheBuild) {
     ninja() { echo "$*"; }
     build_now dev quadrille 2>/dev/null
     cat "$setup_log")sh");
-  EXPECT_EQ(output, "-C build/dev -j 2 quadrille\n");
+  EXPECT_EQ(output, "-C build/dev -j 1 quadrille\n");
 }
 
 }  // namespace

@@ -120,7 +120,7 @@ TEST(SetUp, GoesOnWhereANewerCopyIsInstalledElsewhere) {
 }
 
 TEST(SetUp, InstallsTheRestWhereAnOptionalPackageIsNotOffered) {
-  const auto answer = with_private_apt("offer ninja-build 1.11.1-2; install_missing ninja-build clang-22");
+  const auto answer = with_private_apt("offer ninja-build 1.11.1-2; install_missing ninja-build mold");
   EXPECT_THAT(answer.output, testing::EndsWith("exit 0, changes: Inst ninja-build\n"));
 }
 

@@ -3,9 +3,8 @@ function(quadrille_service name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "SOURCES")
   quadrille_library(shop_${name} SOURCES ${arg_SOURCES} INCLUDE ${CMAKE_CURRENT_SOURCE_DIR} DEPS quadrille::api shop_contracts)
   # Variables for `quadrille debug --gdb`.
-  set_target_properties(quadrille_shop_${name} PROPERTIES QUADRILLE_PROFILE unoptimised)
-  target_compile_options(quadrille_shop_${name} PRIVATE "$<$<CONFIG:Dev>:-g2;$<$<CXX_COMPILER_ID:Clang>:-fstandalone-debug>>"
-    $<$<CXX_COMPILER_ID:GNU>:-Wno-error=invalid-pch>)  # g++ cannot use a header that was precompiled without -g
+  set_target_properties(quadrille_shop_${name} PROPERTIES QUADRILLE_PROFILE plain)
+  target_compile_options(quadrille_shop_${name} PRIVATE "$<$<CONFIG:Dev>:-O0;-g2;$<$<CXX_COMPILER_ID:Clang>:-fstandalone-debug>>")
   quadrille_program(shop-${name} SOURCES ${name}/main.cpp DEPS quadrille::shop_${name} quadrille::framework)
 endfunction()
 

@@ -2,7 +2,8 @@ include(mutations.cmake)
 add_library(mutant_steps OBJECT mutant.cpp ${mutated_sources})
 target_link_libraries(mutant_steps PUBLIC quadrille::api shop_contracts)
 target_include_directories(mutant_steps PUBLIC ${PROJECT_SOURCE_DIR}/tests/support/shop ${PROJECT_SOURCE_DIR}/tests)
-target_compile_options(mutant_steps PUBLIC -O0 -g2 $<$<CXX_COMPILER_ID:GNU>:-Wno-error=invalid-pch>)
+target_compile_options(mutant_steps PRIVATE -O0 -g2)
+set_target_properties(mutant_steps PROPERTIES QUADRILLE_PROFILE plain)
 quadrille_program(shop-mutant SOURCES mutant_main.cpp DEPS mutant_steps quadrille::framework shop_contracts)
 
 quadrille_tests(debugging_tests IN system_test

@@ -35,7 +35,7 @@ TEST_F(GeneratedCode, NamesThatCannotCompileAreRefusedWithAFix) {
 }
 
 TEST_F(GeneratedCode, MismatchedToolchainStopsTheConfiguration) {
-  write("CMakeLists.txt", R"(cmake_minimum_required(VERSION 3.25)
+  write("CMakeLists.txt", R"(cmake_minimum_required(VERSION 4.4)
 project(mismatch NONE)
 find_program(PROTOC protoc)
 add_executable(protobuf::protoc IMPORTED)

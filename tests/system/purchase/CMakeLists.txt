@@ -12,6 +12,7 @@ add_custom_command(OUTPUT ${pieces} ${views}
   VERBATIM)
 quadrille_messages(split_views PROTOS ${views} IMPORT_DIR ${expanded} DEPS quadrille::api)
 quadrille_contract(split_contract PROTOS ${pieces} IMPORT_DIR ${expanded} DEPS split_views)
+quadrille_merge_messages(split_contract)
 quadrille_program(purchase-split SOURCES ${short}/main.cpp DEPS split_contract quadrille::framework)
 # This header lets the short example's steps compile against its expanded contract.
 file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/split/purchase.steps.hpp CONTENT [[

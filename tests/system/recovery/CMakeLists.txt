@@ -1,4 +1,5 @@
 quadrille_contract(post_contract PROTOS post/depot.proto post/front.proto post/front_events.proto)
+quadrille_merge_messages(post_contract)
 quadrille_program(post SOURCES post_main.cpp DEPS post_contract quadrille::framework)
 add_dependencies(system_test post)
 quadrille_tests(recovery_tests IN system_test

@@ -59,6 +59,7 @@ step_mistake(no_mistake "")
 set(unsound ${PROJECT_SOURCE_DIR}/tests/unit/short/unsound)
 file(GLOB designs ${unsound}/*.proto)
 quadrille_contract(unsound_contract PROTOS ${designs} IMPORT_DIR ${unsound})
+quadrille_merge_messages(unsound_contract)
 target_link_libraries(compile_fail_short_steps PRIVATE unsound_contract)
 compile_with(unsound_designs unsound_designs "add leaves_open: .*Busy.*refunds.proto:14: .*remove passes_on.*fan out in a step of its own\
 .*remove or rename that field of Refunded.*make Refunded the first" -DUNSOUND)

@@ -12,7 +12,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* project = R"(cmake_minimum_required(VERSION 3.16)
+constexpr const char* project = R"(cmake_minimum_required(VERSION 4.4)
 project(test LANGUAGES CXX)
 find_package(Protobuf REQUIRED)
 add_executable(quadrille::protoc-gen-quadrille IMPORTED)

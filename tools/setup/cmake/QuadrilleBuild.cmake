@@ -77,13 +77,13 @@ endif()
 if(QUADRILLE_JEMALLOC)
   # Only an executable can replace the allocator. Behind a shared library, jemalloc would free what the C library allocated.
   set(quadrille_allocator $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:QuadrilleDep::jemalloc>)
-  # Clang also runs faster with it. LD_PRELOAD cannot name a path with a space or a colon.
-  if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL Clang AND symbols AND NOT CMAKE_CROSSCOMPILING AND NOT folder MATCHES "[ :]")
-    set(quadrille_clang_launcher env LD_PRELOAD=${folder}/libjemalloc.so)
+  # The compilers also run faster with it. LD_PRELOAD cannot name a path with a space or a colon.
+  if(PROJECT_IS_TOP_LEVEL AND symbols AND NOT CMAKE_CROSSCOMPILING AND NOT folder MATCHES "[ :]")
+    set(quadrille_allocator_launcher env LD_PRELOAD=${folder}/libjemalloc.so)
     if(EXISTS /sys/kernel/mm/transparent_hugepage)
-      list(APPEND quadrille_clang_launcher MALLOC_CONF=thp:always)
+      list(APPEND quadrille_allocator_launcher MALLOC_CONF=thp:always)
     endif()
-    list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER ${quadrille_clang_launcher})
+    list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER ${quadrille_allocator_launcher})
   endif()
 endif()
 include(QuadrillePqxx)
@@ -93,8 +93,8 @@ include(QuadrilleUnity)
 
 # The demo and the tests share one build, so a warning from an untested compiler or library must not stop it.
 set(tested_toolchain OFF)
-if(QUADRILLE_TESTS AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^Clang 22\\."
-   AND Protobuf_VERSION MATCHES "^3\\.21\\.")
+if(QUADRILLE_TESTS AND CMAKE_BUILD_TYPE STREQUAL Dev AND Protobuf_VERSION MATCHES "^3\\.21\\."
+   AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 16|Clang 22)\\.")
   set(tested_toolchain ON)
 endif()
 option(QUADRILLE_WERROR "Treat compiler warnings as errors" ${tested_toolchain})

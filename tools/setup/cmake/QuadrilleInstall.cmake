@@ -123,5 +123,5 @@ set(CPACK_DEBIAN_DEV_PACKAGE_DEPENDS
   "quadrille (= ${PROJECT_VERSION}), protobuf-compiler, libprotobuf-dev, libnats-dev, libpq-dev, libpqxx-dev, libcpp-httplib-dev, libcurl4-openssl-dev | libcurl-dev, zlib1g-dev, libbrotli-dev, libspdlog-dev, prometheus-cpp-dev, libcli11-dev, nlohmann-json3-dev, libssl-dev, uuid-dev, libjemalloc-dev, pkg-config")
 # The build files and the tests of `quadrille new project` need these. GCC and CMake may come from outside of Debian.
 string(APPEND CPACK_DEBIAN_DEV_PACKAGE_DEPENDS ", ninja-build, libgtest-dev, libgmock-dev")
-set(CPACK_DEBIAN_DEV_PACKAGE_RECOMMENDS "clang-22, mold | lld, curl")
+set(CPACK_DEBIAN_DEV_PACKAGE_RECOMMENDS "mold | lld, curl")
 include(CPack)

@@ -7,12 +7,13 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
 endif()
 
+# g++ instantiates in every unit what the inline functions of a precompiled header use, so this list has only cheap headers.
 set(quadrille_library_headers
-  algorithm array atomic charconv chrono condition_variable deque filesystem fstream functional future iomanip iostream list map
+  algorithm array atomic charconv chrono condition_variable deque filesystem fstream functional iomanip iostream list map
   memory mutex optional random regex set span sstream string thread unordered_map unordered_set variant vector
   google/protobuf/descriptor.pb.h google/protobuf/duration.pb.h google/protobuf/dynamic_message.h
   google/protobuf/generated_message_reflection.h google/protobuf/reflection_ops.h google/protobuf/text_format.h
-  google/protobuf/timestamp.pb.h google/protobuf/util/json_util.h google/protobuf/wire_format.h nlohmann/json.hpp)
+  google/protobuf/timestamp.pb.h google/protobuf/util/json_util.h google/protobuf/wire_format.h)
 # Our own headers that most units include. An edit of one rebuilds everything.
 set(quadrille_common_headers
   contract/model.hpp history/graph.hpp ports/store.hpp quadrille/participant.hpp
@@ -20,7 +21,7 @@ set(quadrille_common_headers
   quadrille/v1/orchestration.pb.h quadrille/v1/registration.pb.h quadrille/v1/supervision_events.pb.h)
 
 # quadrille_profile(NAME FLAGS ... [HEADERS ...] [INSTANCES ...] [DEPS ...]): compiler flags and a header precompiled with them.
-# INSTANCES are files like common_instances.hpp.
+# INSTANCES are files like common_instances.hpp, which only Clang gets.
 function(quadrille_profile name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "FLAGS;HEADERS;INSTANCES;DEPS")
   set(target quadrille_${name}_headers)
@@ -30,26 +31,29 @@ function(quadrille_profile name)
   file(CONFIGURE OUTPUT ${source} CONTENT "")
   add_library(${target} OBJECT EXCLUDE_FROM_ALL ${source})
   # A precompiled header records the paths of its build folder, so ccache must not hand it to another one.
-  set_target_properties(${target} PROPERTIES UNITY_BUILD OFF CXX_COMPILER_LAUNCHER "${quadrille_clang_launcher}"
+  set_target_properties(${target} PROPERTIES UNITY_BUILD OFF CXX_COMPILER_LAUNCHER "${quadrille_allocator_launcher}"
     QUADRILLE_FLAGS "${arg_FLAGS}" QUADRILLE_DEPS "${arg_DEPS}")
   target_compile_options(${target} PRIVATE ${arg_FLAGS} "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
   target_link_libraries(${target} PRIVATE protobuf::libprotobuf nlohmann_json::nlohmann_json ${arg_DEPS})
   set(headers ${quadrille_library_headers} ${arg_HEADERS})
   list(TRANSFORM headers REPLACE ".+" "<\\0>")
-  if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)  # g++ would instantiate the templates again in every unit
-    foreach(file ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/common_instances.hpp ${arg_INSTANCES})
-      # Including a copy by its name keeps the path of the checkout out of ccache's hash.
-      configure_file(${file} ${folder}/ COPYONLY)
-      cmake_path(GET file FILENAME copy)
-      list(APPEND headers "\"${copy}\"")
-    endforeach()
-    if(CMAKE_UNITY_BUILD)
-      list(TRANSFORM quadrille_common_headers REPLACE ".+" "<\\0>")
-      list(APPEND headers ${quadrille_common_headers})
-      target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/framework)
-      target_link_libraries(${target} PRIVATE quadrille::api quadrille_casefile_messages)
-      set_target_properties(quadrille_options quadrille_casefile_messages PROPERTIES QUADRILLE_PROFILE plain)
-    endif()
+  if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+    set(instances ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/common_instances.hpp ${arg_INSTANCES})
+  else()
+    set(instances ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/library_instances.hpp)
+  endif()
+  foreach(file ${instances})
+    # Including a copy by its name keeps the path of the checkout out of ccache's hash.
+    configure_file(${file} ${folder}/ COPYONLY)
+    cmake_path(GET file FILENAME copy)
+    list(APPEND headers "\"${copy}\"")
+  endforeach()
+  if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_UNITY_BUILD)
+    list(TRANSFORM quadrille_common_headers REPLACE ".+" "<\\0>")
+    list(APPEND headers ${quadrille_common_headers})
+    target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/framework)
+    target_link_libraries(${target} PRIVATE quadrille::api quadrille_casefile_messages)
+    set_target_properties(quadrille_options quadrille_casefile_messages PROPERTIES QUADRILLE_PROFILE plain)
   endif()
   target_precompile_headers(${target} PRIVATE ${headers})
   # ccache hashes this file in place of the precompiled header. It hashes the included headers by itself.
@@ -101,12 +105,18 @@ endfunction()
 
 # Call this after all targets are defined.
 function(quadrille_precompile)
+  # g++ needs about as long for -Og as for -O0, because it inlines two thirds of the functions instead of generating code for
+  # them. The programs are several times as fast. Any optimisation turns the library's assertions off by default.
+  set(quick -O0)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    set(quick -Og -D_GLIBCXX_ASSERTIONS)
+  endif()
   # What is installed as a library, and what has to keep up with it.
   quadrille_profile(optimised FLAGS -O1 -fPIC)
   # Code that runs briefly: command-line tools, examples and their generated messages.
-  quadrille_profile(unoptimised FLAGS -O0 -fPIC)
+  quadrille_profile(unoptimised FLAGS ${quick} -fPIC)
   if(QUADRILLE_TESTS)
-    quadrille_profile(test FLAGS -O0 -fPIC HEADERS gmock/gmock.h gtest/gtest.h httplib.h pqxx/pqxx
+    quadrille_profile(test FLAGS ${quick} -fPIC HEADERS gmock/gmock.h gtest/gtest.h httplib.h nlohmann/json.hpp pqxx/pqxx
       INSTANCES ${PROJECT_SOURCE_DIR}/tests/support/common_assertions.hpp
       DEPS GTest::gmock QuadrilleDep::httplib QuadrilleDep::pqxx)
   endif()

@@ -47,13 +47,8 @@ jobs_that_fit() {
   echo "$jobs"
 }
 
-# compiler_jobs PRESET: the presets that do not optimise need less memory.
-compiler_jobs() {
-  case $1 in
-    coverage | dev | demo-quick | incremental) jobs_that_fit "$(nproc)" 1400 ;;
-    *) jobs_that_fit "$(nproc)" 2000 ;;
-  esac
-}
+# g++ needs this much for the largest unit.
+compiler_jobs() { jobs_that_fit "$(nproc)" 2700; }
 
 # A slot of CTest holds a test, its nats-server and a PostgreSQL server.
 mib_per_test_slot=600

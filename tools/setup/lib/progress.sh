@@ -10,3 +10,9 @@ show_progress() {
     next=$((SECONDS + ${1:-10}))
   done
 }
+
+# timed STAGE COMMAND...: prints how long the command took. Compare processor times, because other work stretches the first figure.
+timed() {
+  local TIMEFORMAT="Time of $1: %0R s; processor: %0U s user, %0S s system"
+  time "${@:2}"
+}

@@ -16,14 +16,14 @@ packages=(
   "${build_packages[@]}"
   nats-server postgresql graphviz
   libgtest-dev libgmock-dev
-  ccache clang-22 mold dpkg-dev file curl util-linux
+  ccache mold dpkg-dev file curl util-linux
 )
 
 # What tools/site needs.
 site_packages=(mkdocs python3-pygments doxygen)
 
-# Clang's libraries for sanitizers and coverage, and LLVM's tools. Without its symbolizer, no suppression matches a function's name.
-sanitizer_packages=(libclang-rt-22-dev llvm-22)
+# For sanitizers, fuzzers and coverage. Without LLVM's symbolizer, no suppression matches a function's name.
+sanitizer_packages=(clang-22 libclang-rt-22-dev llvm-22)
 
 # What `tools/test --all` needs besides.
 test_packages=("${packages[@]}" "${site_packages[@]}" "${sanitizer_packages[@]}" chromium librsvg2-bin gdb openssl prometheus man-db mandoc plantuml systemd pgbouncer nginx-light clang-tidy-22 shellcheck git jq)
@@ -162,12 +162,12 @@ drop_stale_precompiled_headers() {
 }
 
 # build PRESET [TARGET ...]: shows progress on a terminal and in a log.
-build() { alone build_now "$@"; }
+build() { alone timed "build of $1" build_now "$@"; }
 build_now() {
   local - preset=$1 jobs
   set -o pipefail
   shift
-  jobs=$(compiler_jobs "$preset")
+  jobs=$(compiler_jobs)
   say "Building ($preset) with $jobs of $(nproc) cores and $(usable_memory_mib) MiB of memory ..."
   configure "$preset" || return 2
   drop_stale_precompiled_headers "build/$preset" /usr/include

@@ -35,18 +35,25 @@ repeat_failed_assertions() {
     /^Test Failed\.$/ && kept != "" { printf "\n%s:\n%s", name, kept }' "$1"
 }
 
+# list_slowest_tests LOG
+list_slowest_tests() {
+  echo "The slowest tests, in seconds:"
+  awk '/^[0-9]+\/[0-9]+ Test: / { name = $3 } /^Test time = / { printf "%7.0f  %s\n", $4, name }' "$1" | sort -rn | sed -n 1,15p
+}
+
 # run_tests BUILD_FOLDER CTEST_ARGUMENT...
-run_tests() (
-  jobs=$(test_slots)
+run_tests() { timed "tests in $1" run_tests_now "$@"; }
+run_tests_now() (
+  jobs=$(test_slots) status=0
   folder=$(mktemp -d -p "$(test_folder_parent)")
   trap 'rm -rf "$folder"' EXIT
   chmod 755 "$folder"
   # The sanitizers judge the tests, and not the program that keeps their servers.
   TMPDIR=$folder QUADRILLE_CLUSTER_TEMPLATE=$(realpath "$1")/cluster-template TSAN_OPTIONS=report_bugs=0 LSAN_OPTIONS=detect_leaks=0 \
     "$1/bin/with-shared-servers" "$((jobs + 1))" \
-    env -u TSAN_OPTIONS -u LSAN_OPTIONS ctest -j "$jobs" --output-on-failure --no-tests=error "${@:2}" && exit
-  status=$?
-  repeat_failed_assertions "$1/Testing/Temporary/LastTest.log" || true
+    env -u TSAN_OPTIONS -u LSAN_OPTIONS ctest -j "$jobs" --output-on-failure --no-tests=error "${@:2}" || status=$?
+  list_slowest_tests "$1/Testing/Temporary/LastTest.log" || true
+  [ "$status" -eq 0 ] || repeat_failed_assertions "$1/Testing/Temporary/LastTest.log" || true
   exit "$status"
 )
 

@@ -1,14 +1,4 @@
 cmake_minimum_required(VERSION 4.4)
-
-# Clang compiles an edited step about twice as fast as g++, if it finds the C++ library of GCC 16.
-# CXX or CMAKE_CXX_COMPILER selects another compiler.
-if(NOT CMAKE_CXX_COMPILER AND NOT CMAKE_TOOLCHAIN_FILE AND "$ENV{CXX}$ENV{CMAKE_TOOLCHAIN_FILE}" STREQUAL "")
-  execute_process(COMMAND clang++-22 -x c++ -include version -dM -E /dev/null OUTPUT_VARIABLE macros ERROR_QUIET)
-  if(macros MATCHES "_GLIBCXX_RELEASE ([0-9]+)" AND CMAKE_MATCH_1 GREATER_EQUAL 16)
-    set(CMAKE_CXX_COMPILER clang++-22)
-  endif()
-endif()
-
 project(@project@ LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
