@@ -82,7 +82,9 @@ TEST_F(RealDesigns, PaymentByWebhook) {
   // One timeout in five races its payment.
   sql("checkout", "UPDATE quadrille.deadlines SET due_at = now() + key::int * interval '3 ms' WHERE key::int % 5 = 0");
   with_kills([&](int number, int instance) {
-    if (number % 10 != 0) EXPECT_EQ(pay(std::to_string(number), "e" + std::to_string(number), instance).status, 200);
+    if (number % 10 != 0) {
+      EXPECT_EQ(pay(std::to_string(number), "e" + std::to_string(number), instance).status, 200);
+    }
   });
   ASSERT_TRUE(records("checkout", "Paid|Expired", sagas));
   const auto paid = events("checkout", "Paid");

@@ -324,7 +324,9 @@ TEST_F(LentTransaction, WhateverABorrowerDoesConcernsOnlyItsOwnSale) {
     const auto number =
         sql("kiosk", "SELECT coalesce(max(number), 0) FROM invoices WHERE sale = " + std::to_string(sale));
     EXPECT_EQ(number == 0, trouble == refuses) << "trouble " << int{trouble};
-    if (trouble == calls) EXPECT_EQ(called[sale], std::vector{static_cast<int>(number)});
+    if (trouble == calls) {
+      EXPECT_EQ(called[sale], std::vector{static_cast<int>(number)});
+    }
   }
 }
 

@@ -68,7 +68,9 @@ class PatternTools : public PatternSystem {
       arguments.insert(arguments.end(), {"--database-url", system_->owner_url(service.participant)});
     const auto answer = online(arguments);
     ASSERT_EQ(answer.exit_code, 0) << answer.output;
-    if (design == "seats") EXPECT_THAT(answer.output, HasSubstr("checkout: acknowledged webhooks"));
+    if (design == "seats") {
+      EXPECT_THAT(answer.output, HasSubstr("checkout: acknowledged webhooks"));
+    }
     start({participant});
   }
 };

@@ -16,7 +16,7 @@ namespace {
 
 using nlohmann::json;
 
-const corpus::Design& program(const std::string& name) {
+const corpus::Design& program(std::string_view name) {
   return *std::ranges::find(corpus::programs(), name, &corpus::Design::name);
 }
 

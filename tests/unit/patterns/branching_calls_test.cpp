@@ -27,11 +27,15 @@ class BranchingCalls : public OutsideCalls {
     EXPECT_FALSE(store().begin()->quantities().find("donations"));
     const auto listed = unknown();
     for (const auto& call : listed)
-      if (call.key() != key_of("gift")) EXPECT_TRUE(acts().settle_call(call.key(), "1"));
+      if (call.key() != key_of("gift")) {
+        EXPECT_TRUE(acts().settle_call(call.key(), "1"));
+      }
     EXPECT_GE(give(), 400) << "the reversal is confirmed";
     EXPECT_TRUE(acts().settle_call(key_of("gift"), std::nullopt));
     for (const auto& call : listed)
-      if (call.request.starts_with("reverse")) EXPECT_TRUE(acts().settle_call(call.key(), std::nullopt));
+      if (call.request.starts_with("reverse")) {
+        EXPECT_TRUE(acts().settle_call(call.key(), std::nullopt));
+      }
     world_.advance(1min);
     EXPECT_EQ(give(), 200);
     EXPECT_EQ(provider_.balance(), 100);

@@ -308,7 +308,7 @@ inline const std::vector<Story>& all() {
   return library->stories;
 }
 
-inline const Story& named(const std::string& name) { return *std::ranges::find(all(), name, &Story::name); }
+inline const Story& named(std::string_view name) { return *std::ranges::find(all(), name, &Story::name); }
 
 inline std::string without_ids(const std::string& text) {
   static const std::regex id("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{32}(-[0-9a-f]{16})?|=i[0-9a-f]{12}");
