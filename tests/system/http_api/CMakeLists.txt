@@ -1,7 +1,6 @@
 # Lists, saga results, webhooks, callers and overload of a participant's HTTP API, on PostgreSQL.
 quadrille_contract(stall_contract PROTOS stall.proto)
 quadrille_contract(licence_contract PROTOS hire.proto licence.proto seat.proto)
-quadrille_merge_messages(licence_contract)
 set(libraries licence_contract stall_contract quadrille::memory quadrille::postgres quadrille::runtime quadrille::validators
   QuadrilleDep::httplib QuadrilleDep::pq nlohmann_json::nlohmann_json)
 quadrille_tests(http_api_tests IN system_test SOURCES overload_test.cpp slow_list_test.cpp DEPS ${libraries})
