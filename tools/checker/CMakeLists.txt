@@ -1,6 +1,6 @@
 # The part that the generator needs too.
 quadrille_library(saga_flow
-  SOURCES alternatives.cpp forward.cpp graph.cpp saga_flow.cpp rules/enforcement.cpp rules/polls.cpp
+  SOURCES alternatives.cpp forward.cpp graph.cpp saga_flow.cpp rules/enforcement.cpp rules/waiting_pivots.cpp rules/polls.cpp
   INCLUDE ${PROJECT_SOURCE_DIR}/tools
   DEPS quadrille::contract quadrille::history)
 if(NOT QUADRILLE_TOOLS)

@@ -96,6 +96,20 @@ TEST(Hints, LeadToASoundDesign) {
         {" timeout: { seconds: 3600 },", "", "can end the wait of the pivot Send"},
         {"cancel: \"Cancel\",", "timeout: { seconds: 3600 },", "add late_success to its or_waits"},
         {" timeout: { seconds: 3600 },", "", "0 errors"}}},
+      // Nothing else may cancel the saga during that wait.
+      {"../tests/unit/short/remittance.proto",
+       {{"  rpc Send(",
+         "rpc Stop(Halt) returns (Failed) { option (quadrille.v1.step) = { continues: 'Sent' }; }\n  rpc Send(",
+         "Sent leads to Rejected while the pivot Send still waits"},
+        {"continues: 'Sent'", "continues: 'Sent' settles: 'FinishSend'", "0 errors"},
+        {", late_success: IRREVERSIBLE", "", "can end the wait of the pivot Send"}}},
+      {"../tests/unit/short/remittance.proto",
+       {{"  rpc Send(",
+         "rpc Lapse(quadrille.v1.Timer) returns (Failed) {\n"
+         "  option (quadrille.v1.step) = { timeout: { armed_by: 'Sent' after: { seconds: 60 } } }; }\n  rpc Send(",
+         "with settles: \"Send\""},
+        {"timeout: { armed_by", "settles: 'Send' timeout: { armed_by", "0 errors"},
+        {"settles: 'Send'", "settles: 'Send' leaves_open: 'Failed'", "Failed leads to Rejected while the pivot"}}},
       {"../tests/unit/short/pending_pivot.proto",
        {{" timeout: { seconds: 900 }, deadline: { seconds: 86400 }, cancel: \"CancelTicket\",", "", "0 errors"},
         {", late_success: PARKED", "", "desk.Lapse can end the wait of the pivot Charge"},
@@ -131,6 +145,7 @@ TEST(Hints, LeadToASoundDesign) {
          "QDR112"},
         {"[\"Dropped\", \"SeatsFreed\"]", "\"Dropped\"", clean}}}};
   const std::map<std::string, std::string> further{
+      {"../tests/unit/short/remittance.proto", "message Halt { string id = 1; }"},
       {"patterns/cart.proto", "message Choice { oneof result { Accepted accepted = 1; Rejected rejected = 2; } }"},
       {"patterns/booking.proto",
        "message Dropped { string booking_id = 1; } message Cause { oneof of { SoldOut sold = 1; SeatsFreed freed = 2; "

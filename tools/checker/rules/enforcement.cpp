@@ -1,10 +1,9 @@
 // Designs in which the runtime's four rules would not do what their author means.
 #include "checker/rules.hpp"
 #include "checker/rules/polls.hpp"
+#include "checker/rules/waiting_pivots.hpp"
 #include "checker/unsound.hpp"
-#include "contract/cpp_names.hpp"
 #include "contract/identity.hpp"
-#include "contract/later_results.hpp"
 #include "contract/open_events.hpp"
 #include "contract/undo_loops.hpp"
 #include "contract/waits.hpp"
@@ -326,24 +325,6 @@ void command_without_a_reply(const Context& context, const SagaFlow& saga, Graph
   }
 }
 
-/// QDR163: a cancellation would free the money of a payout that is still on its way.
-void undeclared_late_success(const Context& context, const SagaFlow& saga, Graph::Node pivot, Graph::Node rival) {
-  const auto& graph = context.graph;
-  const auto& step = graph.step(pivot);
-  const auto* finisher = contract::finisher_of(*graph.model().find_participant(step.participant), step);
-  if (finisher == nullptr || finisher->late_success != v1::OrWaits::LATE_SUCCESS_UNSPECIFIED) return;
-  if (graph.step(rival).kind == v1::OBSERVER || &graph.step(rival) == finisher) return;
-  const auto is_reported = [&](const Finding& finding) {
-    return finding.code == "QDR163" && finding.about.front() == graph.full_name(pivot);
-  };
-  if (std::ranges::any_of(context.findings, is_reported)) return;
-  context.add("QDR163", Severity::error, {pivot, rival},
-              graph.label(rival) + " can end the wait of the pivot " + step.name + " while its result is on its way",
-              "add late_success to its or_waits: UNDONE if undo_late_" + contract::snake_case(step.name) +
-                  " can reverse it, PARKED if an operator can, or IRREVERSIBLE, as for a payout",
-              {}, saga.saga().name);
-}
-
 /// QDR110: `settles` between an observer and a reminder would do nothing.
 void observer_of_a_reminder(const Context& context, const SagaFlow& saga, Graph::Node observer, Graph::Node timer) {
   const auto& graph = context.graph;
@@ -401,7 +382,6 @@ void check_pivots(const Context& context, const SagaFlow& saga) {
       check_race(context, saga, rival, pivot);
       rival_of_a_repeated_pivot(context, saga, pivot, rival);
       rivals_on_two_aggregates(context, saga, pivot, rival);
-      undeclared_late_success(context, saga, pivot, rival);
     }
 }
 
@@ -414,6 +394,7 @@ void check_enforcement(const Context& context) {
     check_commanded_steps(context, saga);
     check_timers(context, saga);
     check_pivots(context, saga);
+    check_waiting_pivots(context, saga);
     for (const auto observer : saga.steps_of(v1::OBSERVER))
       for (const auto timer : saga.steps_of(v1::OBSERVER)) observer_of_a_reminder(context, saga, observer, timer);
   }
