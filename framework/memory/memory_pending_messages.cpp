@@ -191,6 +191,16 @@ std::vector<WaitingMessage> MemoryPendingMessages::untried(std::string_view cons
   return found;
 }
 
+// Storing the message again would let it rest behind an older one, which PostgreSQL's statement does not do.
+void MemoryPendingMessages::wake_untried(std::string_view consumer, std::span<const std::string> message_ids) {
+  for (const auto& id : message_ids) {
+    auto& rows = tables_.waiting.change();
+    const auto row = rows.find({std::string(consumer), id});
+    if (row == rows.end() || row->second.attempts > 0 || row->second.stuck) continue;
+    row->second.due_at = row->second.first_failed_at;
+  }
+}
+
 void MemoryPendingMessages::remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) {
   for (const auto& id : message_ids) {
     const auto removed = tables_.waiting.change().extract({std::string(consumer), id});

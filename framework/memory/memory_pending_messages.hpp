@@ -21,6 +21,7 @@ class MemoryPendingMessages final : public PendingMessages {
   [[nodiscard]] std::vector<WaitingMessage> untried(std::string_view consumer, std::span<const std::string> saga_ids,
                                                     std::span<const std::string> keys,
                                                     std::span<const std::string> reacts) override;
+  void wake_untried(std::string_view consumer, std::span<const std::string> message_ids) override;
   void remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) override;
   [[nodiscard]] std::vector<WaitingMessage> look(std::string_view consumer, const Filter& filter,
                                                  std::size_t limit) override;
