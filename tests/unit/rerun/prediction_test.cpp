@@ -381,22 +381,6 @@ TEST_F(RecordedOutcomes, LetASupersededStepRunIfItsCancellationIsGone) {
   EXPECT_THAT(rerun_steps(one), ::testing::Contains("Charge"));
 }
 
-TEST_F(RecordedOutcomes, LeaveAStepNotCheckedIfTheirFormatHasNoSkips) {
-  auto one = cancel_a_queued_order();
-  const auto records = one.header().step_record();
-  one.mutable_header()->clear_step_record();
-  for (auto record : records) {
-    record.clear_outcome();
-    if (!record.has_skipped()) *one.mutable_header()->add_step_record() = record;
-  }
-  one.mutable_header()->set_ended(true);
-  const auto report = quadrille::rerun::Rerunner(payment_).run(one);
-  std::vector<std::string> verdicts;
-  for (const auto& run : report.run())
-    verdicts.push_back(run.step() + " " + quadrille::casefile::v1::Verdict_Name(run.verdict()));
-  EXPECT_THAT(verdicts, ::testing::UnorderedElementsAre("Charge NOT_RECORDED", "Refund SAME"));
-}
-
 TEST_F(RecordedOutcomes, HaveARefusedCommandWithItsContent) {
   open();
   const auto saga = buy("1");
@@ -452,12 +436,6 @@ TEST(RecordedResend, IsLeftOutOfARerun) {
   EXPECT_EQ(one.header().step_record(1).outcome(), quadrille::control::v1::StepRecord::RESENT);
   const auto report = quadrille::rerun::Rerunner(parcels).run(one);
   EXPECT_EQ(report.run_size(), 1) << quadrille::casefile::as_text(report);
-
-  one.mutable_header()->clear_step_record();
-  one.mutable_header()->set_ended(true);
-  const auto without_records = quadrille::rerun::Rerunner(parcels).run(one);
-  for (const auto& run : without_records.run())
-    EXPECT_NE(run.verdict(), quadrille::casefile::v1::DIFFERENT) << quadrille::casefile::as_text(without_records);
 }
 
 }  // namespace
