@@ -99,14 +99,16 @@ TEST(Hints, LeadToASoundDesign) {
       // Nothing else may cancel the saga during that wait.
       {"../tests/unit/short/remittance.proto",
        {{"  rpc Send(",
-         "rpc Stop(Halt) returns (Failed) { option (quadrille.v1.step) = { continues: 'Sent' }; }\n  rpc Send(",
+         "rpc Stop(Halt) returns (Failed) { option (quadrille.v1.step) = { kind: QUERY continues: 'Sent' }; }\n  rpc "
+         "Send(",
          "Sent leads to Rejected while the pivot Send still waits"},
         {"continues: 'Sent'", "continues: 'Sent' settles: 'FinishSend'", "0 errors"},
         {", late_success: IRREVERSIBLE", "", "can end the wait of the pivot Send"}}},
       {"../tests/unit/short/remittance.proto",
        {{"  rpc Send(",
          "rpc Lapse(quadrille.v1.Timer) returns (Failed) {\n"
-         "  option (quadrille.v1.step) = { timeout: { armed_by: 'Sent' after: { seconds: 60 } } }; }\n  rpc Send(",
+         "  option (quadrille.v1.step) = { kind: QUERY timeout: { armed_by: 'Sent' after: { seconds: 60 } } }; }\n  "
+         "rpc Send(",
          "with settles: \"Send\""},
         {"timeout: { armed_by", "settles: 'Send' timeout: { armed_by", "0 errors"},
         {"settles: 'Send'", "settles: 'Send' leaves_open: 'Failed'", "Failed leads to Rejected while the pivot"}}},
