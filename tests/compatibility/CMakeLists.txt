@@ -16,7 +16,7 @@ quadrille_tests(contract_compatibility_tests IN tools_test
 # tests/campaigns/rolling-upgrade runs it, after it has built the old programs.
 quadrille_program(rolling-upgrade SOURCES card_upgrade.cpp pending_upgrade.cpp rolling_upgrade_main.cpp
   DEPS quadrille::places quadrille::shop_load quadrille::test_support nlohmann_json::nlohmann_json OpenSSL::Crypto QuadrilleDep::httplib
-       QuadrilleDep::pqxx)
+       QuadrilleDep::pqxx GTest::gmock)
 add_dependencies(rolling-upgrade quadrille card ${shop})
 
-add_subdirectory(released)
+add_subdirectory(programs)

@@ -18,7 +18,7 @@ inline std::string compile_command(const std::string& inputs, const std::string&
   std::string libraries;
   for (const auto& entry : std::filesystem::recursive_directory_iterator(build)) {
     const auto name = entry.path().filename().string();
-    if (entry.path().lexically_relative(build).string().starts_with("released")) continue;  // of other tests
+    if (entry.path().lexically_relative(build).string().contains("released")) continue;  // of other programs
     if (name.starts_with("lib") && name.ends_with(".a") && name.find("framework.a") == std::string::npos &&
         name.find("fuzz") == std::string::npos)  // one has everything, the other a main() of its own
       libraries += " " + entry.path().string();
