@@ -55,7 +55,6 @@ class Planner {
     plan.saga_id = case_.header().saga_id();
     plan.past = recording_.past;
     plan.ended = case_.header().ended();
-    plan.lacks_skips = recording_.lacks_skips;
     plan.makes_up_answers = case_.header().for_test() && !case_.header().keeps_events();
     plan.answers = answers_in(case_);
     for (const auto& id : order_) plan.end = std::max(plan.end, events_.at(id).recorded_at);

@@ -81,7 +81,6 @@ struct Plan {
   /// The recorded runs that cannot be repeated, each with the reason.
   std::vector<std::pair<const control::v1::StepRecord*, std::string>> not_repeated;
   std::map<const control::v1::StepRecord*, int> record_indexes;  ///< in the case
-  bool lacks_skips = false;                                      ///< see Recording
   bool makes_up_answers = false;                                 ///< see Watch
   SuppliedAnswers answers;
 

@@ -188,19 +188,7 @@ class RunComparison {
     }
   }
 
-  /// The runtime skips a command that its orchestrator has sent before. The events show that without any step record.
-  [[nodiscard]] bool is_resent(const PlannedRun& run) const {
-    const auto& command = run.heard;
-    const auto is_original = [&](const Event& event) {
-      return event.stream == command.stream && event.version < command.version && event.type == command.type &&
-             event.payload == command.payload;
-    };
-    return run.step->declared->is_commanded && std::ranges::any_of(casefile::events_of(case_), is_original);
-  }
-
   void give_up(const Unplaced& unplaced, Handled handled) {
-    if (is_resent(unplaced.run)) return static_cast<void>(lines_.erase(unplaced.line));
-    if (handled == Handled::surely && plan_.lacks_skips) return stop_line("a record of this step", *unplaced.line);
     end_line(part_, {}, unplaced.did, *unplaced.line);
     if (handled == Handled::perhaps) unplaced.line->set_verdict(casefile::v1::IN_FLIGHT);
   }

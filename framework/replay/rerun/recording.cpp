@@ -47,10 +47,8 @@ Recording read_recording(const runtime::Part& part, const casefile::v1::Case& on
     return !std::ranges::contains(part.streams_of(stream.key), stream);
   });
   Recording recording{.completed = one, .stuck_errors = {}, .past = std::move(past)};
-  for (auto& record : *recording.completed.mutable_header()->mutable_step_record()) {
-    if (!record.step().empty() && record.outcome() == StepRecord::OUTCOME_UNSPECIFIED) recording.lacks_skips = true;
+  for (auto& record : *recording.completed.mutable_header()->mutable_step_record())
     record.set_outcome(casefile::outcome_of(record));
-  }
   find_stuck_errors(part.name(), recording);
   return recording;
 }

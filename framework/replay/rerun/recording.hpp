@@ -17,8 +17,6 @@ struct Recording {
   casefile::v1::Case completed;
   /// By trigger and step: the errors of stuck steps, which their events still show when their records have expired.
   std::map<std::pair<std::string, std::string>, std::string> stuck_errors;
-  /// It has records in the format without an outcome, in which a skipped step leaves none.
-  bool lacks_skips = false;
   casefile::Past past{};  ///< of the participant's own streams
 };
 

@@ -127,6 +127,24 @@ void note_missing_effects(PlannedRun& run) {
     if (run.missing.empty()) run.missing = missing_in(*attempt);
 }
 
+/// The runtime skips a step whose cancellation follows its trigger, and a command that was sent before. The record of
+/// that is missing in an archive, and while the trigger still waits in the queue of a saga that has ended.
+void mark_skipped(const std::vector<Event>& events, Plan& plan) {
+  for (auto& item : plan.items) {
+    if (!item.run || item.run->record != nullptr || !item.recorded.empty()) continue;
+    const auto& step = *item.run->step;
+    const auto& trigger = item.run->heard;
+    const auto is_reason_to_skip = [&](const Event& event) {
+      if (event.stream != trigger.stream || event.version == trigger.version) return false;
+      if (event.version > trigger.version)
+        return !plan.record_indexes.empty() && step.cancelled_by.contains(event.type);
+      return step.declared->is_commanded && event.type == trigger.type && event.payload == trigger.payload;
+    };
+    if (item.run->skipped == nullptr && std::ranges::any_of(events, is_reason_to_skip))
+      item.run->skipped = &StepRecord::Skip::default_instance();
+  }
+}
+
 /// Every attempt leaves a record, so a message without one is in flight or blocked, unless records were lost.
 void mark_pending(Plan& plan) {
   const auto lost_its_record = [](const Item& item) {
@@ -206,6 +224,7 @@ void attach_step_records(const runtime::Part& part, const casefile::v1::Case& on
       }
   for (auto& item : plan.items)
     if (item.run) note_missing_effects(*item.run);
+  if (plan.ended) mark_skipped(casefile::events_of(one), plan);
   if (!one.header().step_record().empty()) mark_pending(plan);
 }
 

@@ -381,6 +381,15 @@ TEST_F(RecordedOutcomes, LetASupersededStepRunIfItsCancellationIsGone) {
   EXPECT_THAT(rerun_steps(one), ::testing::Contains("Charge"));
 }
 
+TEST_F(RecordedOutcomes, AreNotNeededForACancelledStepThatIsStillQueued) {
+  auto one = cancel_a_queued_order();
+  auto& records = *one.mutable_header()->mutable_step_record();
+  records.erase(std::ranges::find_if(records, &StepRecord::has_skipped));
+  EXPECT_THAT(rerun_steps(one), ::testing::UnorderedElementsAre("Charge", "Refund")) << "it may be in flight";
+  one.mutable_header()->set_ended(true);
+  EXPECT_THAT(rerun_steps(one), ElementsAre("Refund"));
+}
+
 TEST_F(RecordedOutcomes, HaveARefusedCommandWithItsContent) {
   open();
   const auto saga = buy("1");

@@ -62,7 +62,7 @@ quadrille::casefile::v1::Case case_of(const std::vector<quadrille::Event>& event
   return one;
 }
 
-TEST(PendingWork, ARerunOfOldRecordsDoesNotCheckAPivotThatWasSkippedInItsQueue) {
+TEST(PendingWork, ARerunLeavesOutAPivotThatWasSkippedInItsQueue) {
   Booth booth;
   Barrier barrier;
   quadrille::testing::Role booth_role{booth};
@@ -78,11 +78,9 @@ TEST(PendingWork, ARerunOfOldRecordsDoesNotCheckAPivotThatWasSkippedInItsQueue) 
 
   barrier.is_jammed = false;
   const auto report = quadrille::rerun::Rerunner(barrier).run(case_of(world.recorded(saga)));
-  ASSERT_EQ(report.run_size(), 2) << quadrille::casefile::as_text(report);
-  EXPECT_EQ(report.run(0).step(), "Open");
-  EXPECT_EQ(report.run(0).verdict(), quadrille::casefile::v1::NOT_RECORDED);
-  EXPECT_EQ(report.run(1).step(), "Abandon");
-  EXPECT_EQ(report.run(1).verdict(), quadrille::casefile::v1::SAME);
+  ASSERT_EQ(report.run_size(), 1) << quadrille::casefile::as_text(report);
+  EXPECT_EQ(report.run(0).step(), "Abandon");
+  EXPECT_EQ(report.run(0).verdict(), quadrille::casefile::v1::SAME);
 }
 
 }  // namespace
