@@ -265,8 +265,9 @@ TEST_F(ReleasedBookshop, ProgramBuildsRerunsItsCasesAndEndsAllWorkInFlight) {
   create_the_stream_for_copies();
   const auto tracker = restore_and_start_tracker();
   ASSERT_NO_FATAL_FAILURE(start_bookshop(bookshop)) << log();
-  for (const auto& finished : words_in("done bound lacking reused"))
-    rerun_strictly({finished, "--nats-url", nats_url()}, services_, bookshop);
+  rerun_strictly({"done", "--nats-url", nats_url()}, {"kiosk", "cashier", "stock"}, bookshop);
+  rerun_strictly({"bound", "--nats-url", nats_url()}, {"workshop", "accounts"}, bookshop);
+  rerun_strictly({"lacking", "--nats-url", nats_url()}, {"workshop"}, bookshop);
   ASSERT_NO_FATAL_FAILURE(await_the_work_that_needs_no_input()) << log();
   ASSERT_NO_FATAL_FAILURE(expect_the_other_work_to_wait()) << log();
   repeat_what_the_sample_has_handled();

@@ -62,7 +62,7 @@ TEST_F(CommandRequests, InvalidBodiesGetTheCauseAndStartNothing) {
                                                 {with("ada", "C:\\data"), "backslash"},
                                                 {with("2500", "007"), "invalid JSON"},
                                                 {with("2500", "-."), "invalid JSON"},
-                                                {with("}", ", quantity: 9}"), "duplicate key"},
+                                                {with("}", ", quantity: 9}"), "double quotes"},
                                                 {body_ + body_, "expected end of input"},
                                                 {with("}", ", \"quantity\": 9}"), "duplicate key"},
                                                 {with("}", ", \"amountCents\": 9}"), "same field"},
