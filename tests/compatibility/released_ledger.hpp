@@ -60,7 +60,7 @@ class ReleasedLedger : public ReleasedSystem {
           UPDATE quadrille.leases SET expires_at = now())");
     }
     std::ofstream(signing_key_file()) << signing_key;
-    std::ofstream(token_file()) << "the token of the released shop";
+    std::ofstream(token_file()) << "the token of the operator of the released shop";
   }
 
   [[nodiscard]] std::string token_file() const { return folder() / "token"; }
