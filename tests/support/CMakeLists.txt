@@ -60,7 +60,7 @@ function(quadrille_checkout_variant target)
     INCLUDE ${PROJECT_SOURCE_DIR}/tests/support/shop DEPS ${target}_contract quadrille::api quadrille::orchestrator)
 endfunction()
 
-add_library(precompiled_instances OBJECT EXCLUDE_FROM_ALL precompiled.cpp)
+add_library(precompiled_instances OBJECT EXCLUDE_FROM_ALL precompiled.cpp ${PROJECT_SOURCE_DIR}/tools/setup/cmake/optimised_instances.cpp)
 target_link_libraries(precompiled_instances PRIVATE quadrille::test_support GTest::gmock nlohmann_json::nlohmann_json)
 set_target_properties(precompiled_instances PROPERTIES QUADRILLE_PROFILE plain)
 add_subdirectory(patterns)
