@@ -11,7 +11,7 @@
 #include "quadrille/runtime.hpp"
 #include "replay/rerun/case_command.hpp"
 #include "runtime/config/own_settings.hpp"
-#include "runtime/engine/crash_witness.hpp"
+#include "runtime/engine/crashes/crash_witness.hpp"
 #include "runtime/http_api/openapi.hpp"
 
 #include <atomic>

@@ -3,7 +3,7 @@ quadrille_library(core
   PRIVATE OpenSSL::Crypto QuadrilleDep::uuid)
 target_include_directories(quadrille_core PUBLIC $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/../include>)
 target_compile_definitions(quadrille_core INTERFACE ${quadrille_steady_waits})
-target_sources(quadrille_core PRIVATE ../ports/pending_timer.cpp hex.cpp hmac.cpp percent_encoding.cpp recurring.cpp sql_arrays.cpp sql_locks.cpp sql_shape.cpp sql_tokens.cpp sql_values.cpp strict_json.cpp text_file.cpp worker_pool.cpp)
+target_sources(quadrille_core PRIVATE ../ports/pending_timer.cpp hex.cpp hmac.cpp percent_encoding.cpp recurring.cpp sql_arrays.cpp sql_shape.cpp sql_tokens.cpp sql_values.cpp strict_json.cpp text_file.cpp worker_pool.cpp)
 target_link_libraries(quadrille_core PRIVATE Iconv::Iconv nlohmann_json::nlohmann_json)
 
 # A library of its own, so that the code generator does not load libcurl.

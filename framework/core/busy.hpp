@@ -20,4 +20,10 @@ class Busy final : public Error {
   std::string resource_;
 };
 
+/// PostgreSQL has aborted a transaction for a serialization failure or a deadlock. Another one goes on in its place.
+class Conflict final : public Contention {
+ public:
+  using Contention::Contention;
+};
+
 }  // namespace quadrille

@@ -150,7 +150,7 @@ class MemoryAuditTrail final : public AuditTrail {
 
 }  // namespace
 
-class MemoryTransaction final : public Transaction {
+class MemoryTransaction final : public Transaction, private StepSql {
  public:
   explicit MemoryTransaction(MemoryStore& store)
       : store_(store),
@@ -186,12 +186,7 @@ class MemoryTransaction final : public Transaction {
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
     return own_tables().sql(statement, parameters);
   }
-  std::vector<SqlRow> step_sql(std::string_view statement, std::span<const std::string> parameters) override {
-    return own_tables().step_sql(statement, parameters);
-  }
-  void end_step_sql() override {
-    if (uses_sql_) own_tables().end_step_sql();
-  }
+  StepSql& step_sql() override { return *this; }
   void savepoint() override {
     saved_ = tables_;
     if (store_.own_tables_) own_tables().savepoint();
@@ -221,6 +216,20 @@ class MemoryTransaction final : public Transaction {
   }
 
  private:
+  std::vector<SqlRow> query(std::string_view statement, std::span<const std::string> parameters,
+                            Commands earlier) override {
+    return own_tables().step_sql().query(statement, parameters, earlier);
+  }
+  std::optional<std::vector<SqlRow>> try_query(std::string_view statement) override {
+    return store_.own_tables_ ? own_tables().step_sql().try_query(statement) : std::nullopt;
+  }
+  void execute(Commands commands) override {
+    if (!commands.empty()) own_tables().step_sql().execute(commands);
+  }
+  void end() override {
+    if (uses_sql_) own_tables().step_sql().end();
+  }
+
   void leave() {
     if (!alone_) return;
     store_.one_transaction_.set_copy(outer_);

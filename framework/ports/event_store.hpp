@@ -65,6 +65,9 @@ class EventLog {
   /// The same for events that nothing in this transaction reads again: VersionConflict may come only with a later call,
   /// the commit at the latest.
   virtual void append_last(std::vector<Event> events) = 0;
+  /// For the transaction that stores attempts: checks that these versions exist, which the steps' own transactions then
+  /// need not read. Throws VersionConflict otherwise, at the commit at the latest.
+  virtual void prepare_append(std::span<const StreamRest> /*streams*/) {}
   /// Whether an erasure may have changed the stream's events since that time.
   [[nodiscard]] virtual bool was_erased_since(const StreamName& /*stream*/, TimePoint /*time*/) { return false; }
   /// Where an event is, without its payload.

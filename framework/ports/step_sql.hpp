@@ -1,46 +1,67 @@
 #pragma once
 
-#include "core/sql_shape.hpp"
-#include "ports/store.hpp"
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
 
 namespace quadrille {
 
-/// What a statement of a step does, including what it does through views, functions and triggers.
-struct SqlEffects {
-  SqlShape shape{};
-  /// A query or write that neither changes its session nor depends on which transaction runs it.
-  bool is_plain = false;
-  bool is_contained = false;  ///< it leaves nothing in its session, and no constraint to check
-  bool is_suspended = false;  ///< it would be plain, but writes of its table have just been slow
-  bool is_checked = false;    ///< a CHECK constraint tests a value that it stores, other than by a relative change
-  bool varies = false;        ///< see SqlShape
-  bool is_lockable = false;   ///< a locking clause would lock all rows that its result depends on
-  // All steps that share a transaction see the same start time, now(), and the same transaction id.
-  bool uses_start_time = false;  ///< itself or as a column's default
-  bool equates_times = false;    ///< it may sort by a column that holds such a value, or test it for equality
-  bool needs_own_time = false;   ///< the same with a value that is not a parameter, or it reads the id
-  bool may_see_resources = true;
-  std::set<std::string> reads{};
-  std::set<std::string> unlocked{};  ///< those that it reads at least once without SqlShape::Source::is_locked
-  std::set<SqlWrite> writes{};
-};
+/// One row of a query by step.sql(); absent for SQL NULL.
+using SqlRow = std::vector<std::optional<std::string>>;
 
-/// A plain statement of a step, which is sent in the transaction that commits the step.
-struct DeferredStatement {
+/// A statement of Step::execute().
+struct SqlCommand {
   std::string text;
-  std::vector<std::string> parameters;
-  SqlWrite write;              ///< its own, or the one that follows
-  std::vector<SqlRow> rows{};  ///< the result that the step has relied on
-  bool takes_turn = false;     ///< see RowLocks::take_turn()
-  bool repeats_query = false;
-  bool may_return_rows = true;
+  std::vector<std::string> parameters{};
 };
 
-/// The deferred statements that did not have the expected result, by their indexes.
-struct DeferredFaults {
-  std::vector<std::size_t> changed;
-  std::optional<std::size_t> failed;
-  bool is_about_data = false;  ///< so the same statement may succeed with other parameters
+enum class Isolation : std::uint8_t { read_committed, serializable };
+
+/// A lock for which a transaction waits before it takes its snapshot, so that it does not conflict with the others that
+/// do so. No result depends on it, so the transaction begins without it after a limited wait.
+enum class SerialLock : std::uint8_t {
+  none,
+  brief,      ///< among transactions that are expected to be short
+  for_calls,  ///< among those that stay open during an outside call
+};
+
+/// The statements that the author of a step has written. A facet of Transaction. The defaults suit a store whose
+/// transactions never overlap.
+class StepSql {
+ public:
+  using Commands = std::span<const SqlCommand>;
+
+  virtual ~StepSql() = default;
+  /// Precedes everything else in a step's own transaction. Nothing is sent yet.
+  virtual void begin(Isolation /*isolation*/, SerialLock /*lock*/) {}
+  /// Sends `earlier` as execute() does, and then the statement. If that throws SqlError, only it is undone.
+  virtual std::vector<SqlRow> query(std::string_view statement, std::span<const std::string> parameters,
+                                    Commands earlier) = 0;
+  /// Like query(). Nothing, and no effect, if the store rejects the statement's form or lacks the privilege.
+  [[nodiscard]] virtual std::optional<std::vector<SqlRow>> try_query(std::string_view statement) = 0;
+  /// An error fails the whole transaction, and is no SqlError.
+  virtual void execute(Commands commands) = 0;
+  /// The step has returned: checks its deferred constraints, and removes what it has left in the session.
+  virtual void end() = 0;
+  /// execute() and end() where only the framework's writes follow. A later call may throw their errors, the commit at
+  /// the latest.
+  virtual void end_with_commit(Commands last) {
+    execute(last);
+    end();
+  }
+  /// The step makes an outside call, and the transaction stays open. Other transactions store its calls meanwhile.
+  virtual void note_outside_call() {}
+
+  /// False if it has written nothing, drawn no number from a sequence, and holds no lock that others could wait for.
+  [[nodiscard]] virtual bool has_effects() { return true; }
+  /// Whether it has written a table that it has also read without a locking clause.
+  [[nodiscard]] virtual bool has_written_what_it_read() { return false; }
+  /// The service's tables in which it may have changed rows, without their schemas.
+  [[nodiscard]] virtual std::set<std::string> written_tables() { return {}; }
 };
 
 }  // namespace quadrille

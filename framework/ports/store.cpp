@@ -1,8 +1,5 @@
 #include "ports/store.hpp"
 
-#include "ports/row_locks.hpp"
-#include "ports/step_sql.hpp"
-
 #include <string>
 #include <utility>
 
@@ -131,17 +128,6 @@ BatchStart Transaction::start_batch(const BatchStart::Question& question) {
       pending().notices_in_line(question.notice_queue, question.notice_aggregates, BatchStart::max_notices_in_line);
   return start;
 }
-
-RowLocks& Transaction::row_locks() {
-  static RowLocks none;
-  return none;
-}
-
-DeferredFaults Transaction::send_deferred(std::span<const DeferredStatement* const> /*statements*/) {
-  return {.failed = 0};
-}
-
-SqlEffects Store::inspect(std::string_view /*statement*/, bool /*may_connect*/) { return {}; }
 
 CallRecord CallStart::write(Calls& calls, PendingMessages& pending) const {
   calls.put(earlier);

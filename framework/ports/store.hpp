@@ -18,6 +18,7 @@
 #include "ports/quantities.hpp"
 #include "ports/saga_records.hpp"
 #include "ports/pending_timer.hpp"
+#include "ports/step_sql.hpp"
 #include "quadrille/error.hpp"
 
 #include <chrono>
@@ -35,9 +36,6 @@
 /// redelivery meets the inbox row), stop when its set-up is wrong. Two implementations pass tests/adapters/ports/store:
 /// framework/postgres and framework/memory.
 namespace quadrille {
-
-/// One row of a query by step.sql(); absent for SQL NULL.
-using SqlRow = std::vector<std::optional<std::string>>;
 
 /// The consumer name and the id of a pending message.
 using PendingName = std::pair<std::string, std::string>;
@@ -89,14 +87,8 @@ struct CallStart {
   CallRecord write(Calls& calls, PendingMessages& pending) const;
 };
 
-// ports/step_sql.hpp
-struct DeferredFaults;
-struct DeferredStatement;
-struct SqlEffects;
-
 class HistoryStore;
 class Pipeline;
-class RowLocks;
 
 /// One transaction; rolls back unless committed. Used by one thread.
 class Transaction {
@@ -116,6 +108,7 @@ class Transaction {
   virtual SagaRecords& sagas() = 0;
   virtual AuditTrail& audit() = 0;
   virtual Calls& calls() = 0;
+  virtual StepSql& step_sql() = 0;
   /// Null for a store that does not outlive its process.
   virtual HistoryStore* history() { return nullptr; }
   /// Null for a store whose answers cost no round trip.
@@ -125,36 +118,9 @@ class Transaction {
   [[nodiscard]] virtual BatchStart start_batch(const BatchStart::Question& question);
   /// A statement of the service's own, with parameters, never spliced text. Error(stop) where the store has no SQL.
   virtual std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) = 0;
-  /// A statement that a step's author has written, in the step's own transaction.
-  virtual std::vector<SqlRow> step_sql(std::string_view statement, std::span<const std::string> parameters) {
-    return sql(statement, parameters);
-  }
-  /// The step has returned: checks its deferred constraints, and removes what it has left in the session.
-  virtual void end_step_sql() {}
-  /// The same where only the framework's writes follow. A later call may throw its errors, the commit at the latest.
-  /// `is_contained`: SqlEffects::is_contained holds for all statements of the step.
-  virtual void end_step_sql_last(bool /*is_contained*/) { end_step_sql(); }
-  /// Like step_sql(), but an SqlError may abort the whole transaction.
-  virtual std::vector<SqlRow> step_sql_without_savepoint(std::string_view statement,
-                                                         std::span<const std::string> parameters) {
-    return step_sql(statement, parameters);
-  }
-  /// Like step_sql(). Nothing, and no effect, if the store rejects the statement's form or lacks the privilege.
-  [[nodiscard]] virtual std::optional<std::vector<SqlRow>> try_step_sql(std::string_view /*statement*/,
-                                                                        std::span<const std::string> /*parameters*/) {
-    return std::nullopt;
-  }
-  virtual RowLocks& row_locks();
   /// Marks the state of the counted resources and of the service's own tables, and returns to the newest mark.
   virtual void savepoint() { sql("SAVEPOINT quadrille_step", {}); }
   virtual void roll_back_to_savepoint() { sql("ROLLBACK TO SAVEPOINT quadrille_step", {}); }
-  /// A plain query as the transaction's only statement. Nothing if it has written or locked after all.
-  [[nodiscard]] virtual std::optional<std::vector<SqlRow>> query_alone(std::string_view /*statement*/,
-                                                                       std::span<const std::string> /*parameters*/) {
-    return std::nullopt;
-  }
-  /// Sends the statements of several steps together, with short time limits. The caller rolls back after a fault.
-  [[nodiscard]] virtual DeferredFaults send_deferred(std::span<const DeferredStatement* const> statements);
   /// From now on, a statement that waits this long for a lock throws Busy. Zero removes the limit. A limit that the
   /// service has set itself stays.
   virtual void limit_lock_waits(std::chrono::milliseconds /*longest*/) {}
@@ -184,8 +150,6 @@ class Store {
   [[nodiscard]] virtual CallRecord start_call(const CallStart& start);
   /// While the result lives, start_call() does not have to wait for a connection pooler.
   [[nodiscard]] virtual std::shared_ptr<void> prepare_for_calls() { return nullptr; }
-  /// With `may_connect`, it may take a connection. A store whose transactions never overlap reports no tables.
-  [[nodiscard]] virtual SqlEffects inspect(std::string_view statement, bool may_connect);
   /// Tells relays in other processes that the outbox has grown. Cheap; coalesced to one signal every few milliseconds.
   virtual void ring() = 0;
   /// Housekeeping that may run at any time, about once an hour: partitions of the inbox made ahead and dropped past

@@ -201,7 +201,9 @@ CallRecord PostgresCalls::start(const CallRecord& record, bool reopens) {
 }
 
 void PostgresCalls::put(std::span<const CallRecord> records) {
-  if (!records.empty()) session_.later(put_calls, columns_of_calls(records));
+  if (records.empty()) return;
+  if (session_.has_old_snapshot()) return session_.after_commit(put_calls, columns_of_calls(records));
+  session_.later(put_calls, columns_of_calls(records));
 }
 
 std::vector<CallRecord> PostgresCalls::of_jobs(std::span<const std::string> aggregates,
@@ -225,7 +227,9 @@ std::string PostgresCalls::saga_of(const std::string& key) {
 }
 
 void PostgresCalls::shorten(std::span<const std::string> saga_ids, TimePoint expires_at) {
-  session_.later(shorten_calls, {BinaryArray(saga_ids), micros(expires_at)});
+  ParameterList parameters{BinaryArray(saga_ids), micros(expires_at)};
+  if (session_.is_serializable()) return session_.after_commit(shorten_calls, std::move(parameters));
+  session_.later(shorten_calls, std::move(parameters));
 }
 
 CallRecord CallStarter::start(const CallStart& start) {

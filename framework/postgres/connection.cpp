@@ -65,7 +65,6 @@ std::optional<Recurring::Pause> Connection::send_heartbeat(std::chrono::millisec
 }
 
 std::vector<Rows> Connection::exchange(std::span<const Command> commands) {
-  not_done_ = 0;
   for (const auto& command : commands) refuse_nul(command);  // before anything is sent
   const std::scoped_lock lock(mutex_);
   if (out_of_step_) throw lost(commands.back().doing());
@@ -80,7 +79,7 @@ std::vector<Rows> Connection::exchange(std::span<const Command> commands) {
   std::vector<Rows> answers;
   std::exception_ptr failure;
   const auto take = [&](const Command& command) {
-    auto answer = receive(command.doing(), command.of_step);
+    auto answer = receive(command.doing(), command.author);
     const bool carried_out = answer.carried_out;
     if (!failure && answer.failure)
       failure = command.is_assumed ? std::make_exception_ptr(WrongAssumption()) : answer.failure;
@@ -99,7 +98,6 @@ std::vector<Rows> Connection::exchange(std::span<const Command> commands) {
   }
   agree(last);
   idle_since_ = std::chrono::steady_clock::now();
-  not_done_ = commands.size() - answers.size();
   if (failure) std::rethrow_exception(failure);
   return answers;
 }
@@ -160,15 +158,15 @@ Rows Connection::next_result() {
   }
 }
 
-Connection::Answer Connection::receive(const char* doing, bool of_step) {
+Connection::Answer Connection::receive(const char* doing, Author author) {
   Answer answer{next_result()};
   if (answer.rows.missing() || PQstatus(handle_.get()) != CONNECTION_OK) throw lost(doing);
   const auto end = next_result();
   if (!end.missing() || PQstatus(handle_.get()) != CONNECTION_OK) throw lost(doing);
   if (answer.rows.sqlstate() == read_only_transaction) is_spent_ = true;
   // A pooler has been reconfigured. A new connection finds out what it supports.
-  if (!of_step && answer.rows.sqlstate() == unknown_statement) is_spent_ = true;
-  answer.failure = answer.rows.failure(doing, of_step);
+  if (author == Author::framework && answer.rows.sqlstate() == unknown_statement) is_spent_ = true;
+  answer.failure = answer.rows.failure(doing, author);
   answer.carried_out = answer.rows.succeeded();
   return answer;
 }

@@ -41,10 +41,11 @@ struct Command {
   const Statement* statement = nullptr;
   std::string text{};
   ParameterList parameters{};
-  bool of_step = false;  ///< it runs without our planner settings, and may throw SqlError
+  Author author = Author::framework;
   bool recurs = false;   ///< its text is prepared too
   bool is_assumed = false;  ///< any error is thrown as WrongAssumption
 
+  [[nodiscard]] bool is_of_step() const { return author != Author::framework; }
   /// What it does, for messages.
   [[nodiscard]] const char* doing() const;
 };
@@ -63,8 +64,6 @@ class Connection {
   void send_off(const Command& command);
   /// False once the connection is lost, or its server has refused a write as read-only or lost a prepared statement.
   [[nodiscard]] bool usable() const { return !out_of_step_ && !is_spent_; }
-  /// How many commands at the end of the last exchange the server has refused or skipped.
-  [[nodiscard]] std::size_t commands_not_done() const { return not_done_; }
   [[nodiscard]] const SessionSetup& setup() const { return setup_; }
   /// The commands that start a transaction.
   [[nodiscard]] const std::vector<Command>& begin_commands() const { return begin_; }
@@ -81,7 +80,7 @@ class Connection {
   bool send(const Command& command);
   void end_of_sending(const char* doing);
   [[nodiscard]] Rows next_result();
-  [[nodiscard]] Answer receive(const char* doing, bool of_step = false);
+  [[nodiscard]] Answer receive(const char* doing, Author author = Author::framework);
   /// The answer to the end of sending.
   void agree(const char* doing);
   /// Whatever comes from this connection now, nobody knows to what it belongs.
@@ -97,7 +96,6 @@ class Connection {
   std::map<const Statement*, std::string> prepared_;
   std::map<std::string, Statement> recurring_;
   std::size_t sent_off_ = 0;  ///< answers that nobody has read yet
-  std::size_t not_done_ = 0;
   std::atomic<bool> out_of_step_ = false;
   bool is_spent_ = false;
   std::mutex mutex_;  ///< guards handle_ and idle_since_ against the heartbeat

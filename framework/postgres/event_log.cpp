@@ -72,6 +72,9 @@ constexpr Statement append_or_fail{"append events at commit",
                                    " FROM unnest(quadrille.append_or_fail(" COLUMNS_OF_EVENTS ")) AS p (position)",
     Statement::Effect::joins};
 
+constexpr Statement prepare_events{"check the aggregates of attempts",
+                                   "SELECT quadrille.prepare_append($1::text[], $2::text[], $3::bigint[])"};
+
 constexpr Statement find_settled{"find the position up to which all events are committed",
                                  "SELECT quadrille.settled_position()", Statement::Effect::reads};
 
@@ -248,6 +251,10 @@ void PostgresEventLog::note(std::vector<Event> events, const Rows& places) {
     events[i].recorded_at = places.time(i, 1);
     recorded_.push_back({places.count(i, 0), std::move(events[i])});
   }
+}
+
+void PostgresEventLog::prepare_append(std::span<const StreamRest> streams) {
+  session_.later(prepare_events, ask_histories(streams, {}).parameters);
 }
 
 void PostgresEventLog::append_last(std::vector<Event> events) {

@@ -20,6 +20,7 @@ class PostgresEventLog final : public EventLog {
                                                         std::string_view shape) override;
   void keep(const StreamName& stream, const Snapshot& snapshot, std::string_view shape) override;
   void append(std::vector<Event> events) override;
+  void prepare_append(std::span<const StreamRest> streams) override;
   void append_last(std::vector<Event> events) override;
   [[nodiscard]] bool was_erased_since(const StreamName& stream, TimePoint time) override;
   [[nodiscard]] std::vector<Place> find(std::span<const std::string> ids) override;

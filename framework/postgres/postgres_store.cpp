@@ -10,22 +10,18 @@
 #include "postgres/bell.hpp"
 #include "postgres/calls.hpp"
 #include "postgres/coordination.hpp"
-#include "postgres/deferred_sql.hpp"
 #include "postgres/deployments.hpp"
 #include "postgres/event_log.hpp"
 #include "postgres/housekeeping.hpp"
 #include "postgres/inbox.hpp"
 #include "postgres/needed_migration.hpp"
 #include "postgres/pending_messages.hpp"
-#include "postgres/plain_statements.hpp"
 #include "postgres/pool.hpp"
 #include "postgres/postgres_history.hpp"
-#include "postgres/row_locks.hpp"
 #include "postgres/session.hpp"
 #include "postgres/step_sql.hpp"
 #include "postgres/survey.hpp"
 #include "postgres/translate.hpp"
-#include "quadrille/step.hpp"
 
 #include <cstdint>
 #include <thread>
@@ -39,26 +35,10 @@ constexpr Statement tell_time{"read the database time",
                               "SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint",
                               Statement::Effect::reads};
 
-/// A wrong statement is the fault of its step, not of the whole set-up: the message waits, the others go on.
-template <class Work>
-auto as_fault_of_step(const Work& work, std::string_view statement = {}) {
-  try {
-    return work();
-  } catch (const Error& error) {
-    if (error.disposition() != Disposition::stop) throw;
-    // Deferred statements of the framework are sent along, and may be the ones that failed.
-    const std::string text = error.what();
-    const bool own = text.find(Command{}.doing()) != std::string::npos;
-    throw Error(Disposition::retry, own ? with_grant_advice(text, statement) : text, error.reason_class());
-  }
-}
-
 class PostgresTransaction final : public Transaction, public Pipeline {
  public:
-  PostgresTransaction(Pool& pool, Survey& survey, PlainStatements& plain, bool records_steps)
-      : survey_(&survey),
-        plain_(&plain),
-        outlook_(survey.outlook()), session_(pool), history_(session_, records_steps) {}
+  PostgresTransaction(Pool& pool, Survey& survey, bool records_steps)
+      : survey_(&survey), outlook_(survey.outlook()), session_(pool), history_(session_, records_steps) {}
   PostgresTransaction(Executor execute, bool records_steps)
       : session_(std::move(execute)), history_(session_, records_steps) {}
   Pipeline* pipeline() override { return this; }
@@ -79,58 +59,23 @@ class PostgresTransaction final : public Transaction, public Pipeline {
   SagaRecords& sagas() override { return sagas_; }
   AuditTrail& audit() override { return audit_; }
   Calls& calls() override { return calls_; }
+  StepSql& step_sql() override { return step_sql_; }
   HistoryStore* history() override { return &history_; }
-  std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
+  std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override try {
     if (control_of(statement) == SqlControl::rollback_to) step_sql_.forget();
-    return as_fault_of_step([&] { return session_.run_once(statement, parameters).to_sql_rows(); }, statement);
-  }
-  std::vector<SqlRow> step_sql(std::string_view statement, std::span<const std::string> parameters) override {
-    if (statement == detail::undo_sql_statement) {
-      if (as_fault_of_step([this] { return step_sql_.undo(); })) quantities_.repeat_changes();
-      return {};
-    }
-    if (!step_sql_.has_statements()) quantities_.remember_changes();
-    if (const auto kind = control_of(statement); kind == SqlControl::rollback || kind == SqlControl::rollback_to)
-      quantities_.note_rollback();
-    return as_fault_of_step([&] { return step_sql_.run(statement, parameters); }, statement);
-  }
-  void end_step_sql() override {
-    as_fault_of_step([this] { step_sql_.end(Session::StepEnd::now); });
-  }
-  void end_step_sql_last(bool is_contained) override {
-    step_sql_.end(is_contained ? Session::StepEnd::contained : Session::StepEnd::last);
-  }
-  std::vector<SqlRow> step_sql_without_savepoint(std::string_view statement,
-                                                 std::span<const std::string> parameters) override {
-    if (!step_sql_.has_statements()) return step_sql(statement, parameters);
-    return as_fault_of_step([&] { return step_sql_.run(statement, parameters, false); }, statement);
-  }
-  [[nodiscard]] std::optional<std::vector<SqlRow>> try_step_sql(std::string_view statement,
-                                                                std::span<const std::string> parameters) override {
-    if (!step_sql_.has_statements()) quantities_.remember_changes();
-    return step_sql_.try_to_run(statement, parameters);
-  }
-  RowLocks& row_locks() override { return row_locks_; }
-  [[nodiscard]] std::optional<std::vector<SqlRow>> query_alone(std::string_view statement,
-                                                               std::span<const std::string> parameters) override {
-    return as_fault_of_step([&] { return step_sql_.query_alone(statement, parameters); }, statement);
-  }
-  [[nodiscard]] DeferredFaults send_deferred(std::span<const DeferredStatement* const> statements) override {
-    return postgres::send_deferred(session_, *plain_, statements);
+    return session_.run_once(statement, parameters).to_sql_rows();
+  } catch (const Error& error) {
+    std::rethrow_exception(as_fault_of_step(error, statement));
   }
   void assume_locked(std::span<const std::string> keys,
                      const std::map<std::string, KeyLocks::Attempt>& attempts) override {
     key_locks_.assume_locked(keys, attempts);
   }
-  [[nodiscard]] bool assume_sent(std::span<const DeferredStatement* const> statements) override {
-    return postgres::assume_sent(session_, statements);
-  }
-  void assume_savepoint(std::string name) override { step_sql_.assume_savepoint(std::move(name)); }
   void limit_lock_waits(std::chrono::milliseconds longest) override { session_.limit_lock_waits(longest); }
-  void check() override {
-    as_fault_of_step([this] {
-      return session_.run_all({{.text = "SET CONSTRAINTS ALL IMMEDIATE"}, {.text = "SET CONSTRAINTS ALL DEFERRED"}});
-    });
+  void check() override try {
+    session_.run_all({{.text = "SET CONSTRAINTS ALL IMMEDIATE"}, {.text = "SET CONSTRAINTS ALL DEFERRED"}});
+  } catch (const Error& error) {
+    std::rethrow_exception(as_fault_of_step(error, {}));
   }
   [[nodiscard]] BatchStart start_batch(const BatchStart::Question& question) override {
     writes_.has_steps = true;
@@ -145,12 +90,9 @@ class PostgresTransaction final : public Transaction, public Pipeline {
 
  private:
   Survey* survey_ = nullptr;
-  PlainStatements* plain_ = nullptr;
   const Outlook outlook_{};
   Survey::Writes writes_;
   Session session_;
-  StepSql step_sql_{session_};
-  PostgresRowLocks row_locks_{*this, session_};
   PostgresEventLog events_{session_};
   PostgresOutbox outbox_{session_, outlook_.first_in_outbox};
   PostgresInbox inbox_{session_};
@@ -159,6 +101,7 @@ class PostgresTransaction final : public Transaction, public Pipeline {
   PostgresPendingMessages pending_{session_};
   PostgresDeadlines deadlines_{session_, outlook_.timers_from()};
   PostgresQuantities quantities_{session_};
+  PostgresStepSql step_sql_{session_, quantities_};
   PostgresLeases leases_{session_};
   PostgresIdempotencyKeys idempotency_{session_};
   PostgresKeyLocks key_locks_{session_};
@@ -177,7 +120,7 @@ class PostgresStore final : public Store {
         bell_(settings) {}
 
   [[nodiscard]] std::unique_ptr<Transaction> begin() override {
-    return std::make_unique<PostgresTransaction>(pool_, survey_, plain_, record_retention_.count() > 0);
+    return std::make_unique<PostgresTransaction>(pool_, survey_, record_retention_.count() > 0);
   }
   [[nodiscard]] TimePoint now() override { return Session(pool_).read_alone(tell_time).time(0, 0); }
   TimePoint survey() override {
@@ -193,9 +136,6 @@ class PostgresStore final : public Store {
   [[nodiscard]] CallRecord start_call(const CallStart& start) override { return starter_.start(start); }
   [[nodiscard]] std::shared_ptr<void> prepare_for_calls() override {
     return is_behind_pooler_ ? starter_.keep_connection() : nullptr;
-  }
-  [[nodiscard]] SqlEffects inspect(std::string_view statement, bool may_connect) override {
-    return plain_.inspect(statement, may_connect);
   }
   void ring() override { bell_.ring(); }
   bool await_ring(std::chrono::milliseconds longest) override {
@@ -222,7 +162,6 @@ class PostgresStore final : public Store {
   const std::chrono::milliseconds record_retention_;
   Pool pool_;
   CallStarter starter_{pool_};
-  PlainStatements plain_{pool_};
   bool is_behind_pooler_ = false;
   Survey survey_;
   Bell bell_;

@@ -88,9 +88,23 @@ bool Rows::succeeded() const {
   return status == PGRES_TUPLES_OK || status == PGRES_COMMAND_OK;
 }
 
-std::exception_ptr Rows::failure(const char* doing, bool of_step) const {
+// A policy of row security shares its SQLSTATE with a missing privilege, and RAISE can use any. The routine that has
+// reported the error tells them apart.
+bool Rows::is_rejection() const {
+  const char* field = PQresultErrorField(result_.get(), PG_DIAG_SOURCE_FUNCTION);
+  const std::string_view routine = field == nullptr ? "" : field;
+  return routine == "exec_stmt_raise" || routine == "ExecWithCheckOptions" || rejects_data(sqlstate());
+}
+
+std::exception_ptr Rows::failure(const char* doing, Author author) const {
   if (succeeded() || PQresultStatus(result_.get()) == PGRES_PIPELINE_ABORTED) return {};
   const auto state = sqlstate();
+  if (author != Author::framework && is_rejection()) {
+    const auto rejection = rejection_of(doing, std::string(state), PQresultErrorMessage(result_.get()));
+    if (author == Author::step_write) return std::make_exception_ptr(rejection);
+    const char* name = PQresultErrorField(result_.get(), PG_DIAG_CONSTRAINT_NAME);
+    return std::make_exception_ptr(SqlError(rejection, std::string(state), name == nullptr ? "" : name));
+  }
   if (state == stream_has_moved)
     return std::make_exception_ptr(VersionConflict(PQresultErrorField(result_.get(), PG_DIAG_MESSAGE_PRIMARY)));
   if (state == stale_balance) return std::make_exception_ptr(StaleBalance());
@@ -105,9 +119,7 @@ std::exception_ptr Rows::failure(const char* doing, bool of_step) const {
     return std::make_exception_ptr(
         Busy(error.what() + (context.starts_with("while ") ? " " + context.substr(0, context.find('\n')) : "")));
   }
-  if (state == deadlock || state == not_serializable) return std::make_exception_ptr(Contention(error.what()));
-  if (const char* name = PQresultErrorField(result_.get(), PG_DIAG_CONSTRAINT_NAME); of_step && rejects_data(state))
-    return std::make_exception_ptr(SqlError(error, std::string(state), name == nullptr ? "" : name));
+  if (state == deadlock || state == not_serializable) return std::make_exception_ptr(Conflict(error.what()));
   return std::make_exception_ptr(error);
 }
 

@@ -15,6 +15,13 @@ struct pg_result;
 
 namespace quadrille::postgres {
 
+/// Who has written a command. Those of a step run without our planner settings.
+enum class Author : std::uint8_t {
+  framework,
+  step_query,  ///< a rejection of its data throws SqlError
+  step_write,
+};
+
 /// An answer and its rows, as text.
 class Rows {
  public:
@@ -45,11 +52,14 @@ class Rows {
   /// The answer of a command that was carried out.
   [[nodiscard]] bool succeeded() const;
   /// Why it was not; empty also where something before it is the reason. `doing` begins the sentence.
-  [[nodiscard]] std::exception_ptr failure(const char* doing, bool of_step = false) const;
+  [[nodiscard]] std::exception_ptr failure(const char* doing, Author author = Author::framework) const;
   /// The end of what was asked together.
   [[nodiscard]] bool agreed() const;
 
  private:
+  /// The server has rejected the data of a statement, and not its form, its privileges or its transaction.
+  [[nodiscard]] bool is_rejection() const;
+
   struct Clear {
     void operator()(pg_result* result) const;
   };

@@ -12,6 +12,9 @@
 #include <string_view>
 #include <vector>
 
+/// The first half of the key of the advisory locks behind SerialLock.
+#define SERIAL_LOCKS "1363432530"
+
 namespace quadrille::postgres {
 
 /// A time as parameter of `at(...)`: microseconds since 1970.
@@ -44,23 +47,22 @@ class Session {
   void assume(std::vector<Command> commands);
   /// For the statements that are run from now on, but not for those of later(). See Transaction::limit_lock_waits().
   void limit_lock_waits(std::chrono::milliseconds longest) { lock_timeout_ = longest; }
-  enum class StepEnd : std::uint8_t {
-    now,
-    last,       ///< only the framework's statements follow, and the end is sent with the first of them
-    contained,  ///< the same, and the step has left nothing behind
-  };
-  /// Runs the deferred triggers under the step's settings, and then drops its settings, cursors and temporary tables.
-  /// `first` goes before all that, if it is not null.
-  void end_step(StepEnd how, const Statement* first);
-  [[nodiscard]] bool is_unused() const { return !begun_ && waiting_.empty(); }
+  /// Like later(), but in a transaction of its own, which follows the commit without a round trip.
+  void after_commit(const Statement& statement, ParameterList parameters);
+
+  /// See StepSql::begin().
+  void begin_step(Isolation isolation, SerialLock lock);
+  /// Sends `last` with whatever comes next. Then runs the deferred triggers under the step's settings, and drops its
+  /// settings, cursors and temporary tables.
+  void end_step(std::vector<Command> last);
+  /// Whatever this transaction reads can make it, or another step, run again.
+  [[nodiscard]] bool is_serializable() const { return isolation_ == Isolation::serializable; }
+  void note_outside_call() { has_old_snapshot_ = is_serializable(); }
+  /// Its snapshot is older than an outside call, so it can neither see nor change the rows that were stored since.
+  [[nodiscard]] bool has_old_snapshot() const { return has_old_snapshot_; }
   [[nodiscard]] bool has_unsent() const { return !waiting_.empty(); }
-  /// Undoes all statements so far, and keeps the connection.
-  void start_over();
-  /// The step's statements have left nothing behind, so the rollback needs no clean-up and nobody waits for it.
-  void note_only_read() { is_in_step_ = locked_ = false; }
   /// Not for a caller's transaction.
   [[nodiscard]] const SessionSetup& setup() const { return connection_->setup(); }
-  [[nodiscard]] std::size_t commands_not_done() const { return connection_ ? connection_->commands_not_done() : 0; }
   void commit();
   /// A statement and the commit in one way there and back. Nothing may depend on its answer.
   Rows run_and_commit(Command command);
@@ -70,8 +72,10 @@ class Session {
  private:
   /// Runs statements of the framework between those of a step, which may have changed the role.
   std::vector<Rows> run_in_own_role(std::vector<Command> commands);
+  // These two return the answers to `commands`.
   std::vector<Rows> commit_with(std::vector<Command> commands);
   std::vector<Rows> exchange(std::vector<Command> commands);
+  [[nodiscard]] std::vector<Command> begin_commands() const;
   std::vector<Rows> send(std::span<const Command> commands);
   void roll_back();
 
@@ -80,6 +84,10 @@ class Session {
   ConnectionPtr connection_;
   std::vector<Command> step_end_;  ///< not sent yet
   std::vector<LaterCommand> waiting_;
+  std::vector<Command> after_commit_;
+  Isolation isolation_ = Isolation::read_committed;
+  SerialLock serial_lock_ = SerialLock::none;
+  bool has_old_snapshot_ = false;
   std::chrono::milliseconds lock_timeout_{0};
   std::chrono::milliseconds server_lock_timeout_{0};
   bool is_in_step_ = false;

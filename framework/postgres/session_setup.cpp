@@ -113,9 +113,6 @@ SessionSetup plan_session(pg_conn* connection, const PostgresSettings& settings)
         ". If the pooler runs in session mode, --database-pooling session is faster");
   for (std::size_t i = 0; i < rows.size(); ++i) {
     const auto name = rows.text(i, 1);
-    if (name == "lock_timeout" || name == "statement_timeout")
-      setup.after_deferred +=
-          ", pg_catalog.set_config(" + (rows.truth(i, 3) ? "'" + name + "', NULL" : rows.text(i, 4)) + ", true)";
     if (rows.truth(i, 3) && !required.contains(name)) continue;
     // Every other level is durable, and the choice between them is the administrator's.
     if (name == "synchronous_commit" && settings.durable_commits && rows.view(i, 2) != "off") continue;
@@ -127,11 +124,6 @@ SessionSetup plan_session(pg_conn* connection, const PostgresSettings& settings)
   }
   setup.has_pooler = setup.shared || rows.number(0, 0) != PQbackendPID(connection);
   setup.role = rows.text(0, 6);
-  setup.before_deferred = setup.untune +
-                          ", pg_catalog.set_config('lock_timeout', '250ms', true), "
-                          "pg_catalog.set_config('statement_timeout', '" +
-                          shared_statement_timeout + "', true)";
-  setup.after_deferred.insert(0, setup.tune);
   setup.restore = setup.query + ", pg_catalog.pg_advisory_unlock_all()";
   setup.restore.insert(std::string_view("SELECT ").size(), rows.text(0, 5));
   return setup;

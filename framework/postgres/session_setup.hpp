@@ -12,9 +12,6 @@ namespace quadrille::postgres {
 /// How long a running process may leave a transaction idle, for example while a step waits for a provider.
 inline constexpr std::chrono::milliseconds max_idle_in_transaction{60'000};
 
-/// How long a statement may run in a transaction that other steps share.
-inline constexpr const char* shared_statement_timeout = "500ms";
-
 /// How long the server waits for a client that is silent inside a transaction.
 [[nodiscard]] std::chrono::milliseconds server_idle_timeout(const PostgresSettings& settings);
 
@@ -32,9 +29,6 @@ struct SessionSetup {
   std::string restore{};
   /// RESET ALL would lose the custom settings of a pooler's connect query, which no view lists.
   bool has_pooler = false;
-  /// Like `untune` and `tune`. In between, a statement cannot keep the other steps of its transaction waiting for long.
-  std::string before_deferred{};
-  std::string after_deferred{};
   std::string role{};  ///< the setting of that name
 };
 

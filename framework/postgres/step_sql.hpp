@@ -1,49 +1,49 @@
 #pragma once
 
 #include "core/sql_shape.hpp"
-#include "postgres/session.hpp"
+#include "postgres/coordination.hpp"
 
 namespace quadrille::postgres {
 
-/// Runs the statements of a step in its own transaction.
-class StepSql {
+/// Each query runs in a savepoint, so that its step can catch a rejection. Another savepoint precedes the step's first
+/// statement, for Step::undo_sql().
+class PostgresStepSql final : public StepSql {
  public:
-  explicit StepSql(Session& session) : session_(session) {}
+  PostgresStepSql(Session& session, PostgresQuantities& quantities) : session_(session), quantities_(quantities) {}
 
-  /// See Transaction::query_alone().
-  [[nodiscard]] std::optional<std::vector<SqlRow>> query_alone(std::string_view statement,
-                                                               std::span<const std::string> parameters);
-  /// See Transaction::step_sql() and step_sql_without_savepoint().
-  std::vector<SqlRow> run(std::string_view statement, std::span<const std::string> parameters, bool recovers = true);
-  /// See Transaction::try_step_sql().
-  [[nodiscard]] std::optional<std::vector<SqlRow>> try_to_run(std::string_view statement,
-                                                              std::span<const std::string> parameters);
-  /// Returns to the state before the step's first statement. False if it has sent none in this transaction.
-  bool undo();
-  /// The step has sent a statement in this transaction, which undo() would undo.
-  [[nodiscard]] bool has_statements() const { return has_first_savepoint_; }
+  void begin(Isolation isolation, SerialLock lock) override { session_.begin_step(isolation, lock); }
+  std::vector<SqlRow> query(std::string_view statement, std::span<const std::string> parameters,
+                            Commands earlier) override;
+  [[nodiscard]] std::optional<std::vector<SqlRow>> try_query(std::string_view statement) override;
+  void execute(Commands commands) override;
+  void end() override;
+  void end_with_commit(Commands last) override { session_.end_step(close(last)); }
+  void note_outside_call() override { session_.note_outside_call(); }
+  [[nodiscard]] bool has_effects() override;
+  [[nodiscard]] bool has_written_what_it_read() override;
+  [[nodiscard]] std::set<std::string> written_tables() override;
+
   /// The step's savepoints are gone, although it has not ended.
-  void forget() { has_first_savepoint_ = has_begun_ = has_failed_block_ = false; }
-  /// See Pipeline::assume_savepoint().
-  void assume_savepoint(std::string name);
-  /// See Transaction::end_step_sql() and end_step_sql_last().
-  void end(Session::StepEnd how);
+  void forget() { has_savepoint_ = has_begun_ = has_failed_block_ = false; }
 
  private:
-  /// Undoes the command before it throws SqlError or, with `any_rejection`, an Error(stop).
-  Rows run_recoverably(Command command, bool any_rejection = false);
-  void roll_back_step();
-  void require_intact_block() const;
+  /// The step's savepoint if it has none yet, and then the commands.
+  [[nodiscard]] std::vector<Command> open(Commands commands);
+  /// The commands, and the release of that savepoint. Throws if the step has left the transaction unfit to commit.
+  [[nodiscard]] std::vector<Command> close(Commands last);
+  /// Sends the statement in a savepoint. After an error of its own, roll_back_statement() has to follow.
+  Rows send(Command statement, Commands earlier);
+  void roll_back_statement();
+  void undo();
   void control(SqlControl kind, std::string_view statement);
+  void require_intact_block() const;
 
   Session& session_;
-  std::string savepoint_ = "quadrille_sql";
-  bool has_short_limit_ = false;
-  bool has_first_savepoint_ = false;
-  bool begins_transaction_ = false;  ///< so a rollback replaces the first savepoint
-  bool has_begun_ = false;           ///< the step has sent BEGIN
-  bool has_failed_block_ = false;    ///< a statement has failed since the last BEGIN, savepoint or rollback
-  std::exception_ptr failure_;       ///< has aborted the transaction, even if the step has caught it
+  PostgresQuantities& quantities_;
+  bool has_savepoint_ = false;
+  bool has_begun_ = false;         ///< the step has sent BEGIN
+  bool has_failed_block_ = false;  ///< a statement has failed since the last BEGIN, savepoint or rollback
+  std::exception_ptr failure_;     ///< has aborted the transaction, even if the step has caught it
 };
 
 }  // namespace quadrille::postgres

@@ -2,6 +2,7 @@
 
 #include "core/lower_case.hpp"
 #include "core/sql_shape.hpp"
+#include "postgres/connection.hpp"
 
 #include <regex>
 #include <string_view>
@@ -67,6 +68,21 @@ Error failure_of(const char* doing, const std::string& sqlstate, const std::stri
   return {disposition_of(sqlstate),
           std::string("PostgreSQL: failed to ") + doing + ": " + text.substr(0, text.find('\n')) + advice(sqlstate),
           reason_class_of(sqlstate)};
+}
+
+Error rejection_of(const char* doing, const std::string& sqlstate, const std::string& text) {
+  const auto disposition = disposition_of(sqlstate) == Disposition::retry ? Disposition::retry : Disposition::park;
+  return {disposition, std::string("PostgreSQL: failed to ") + doing + ": " + text.substr(0, text.find('\n')),
+          ReasonClass::technical};
+}
+
+std::exception_ptr as_fault_of_step(const Error& error, std::string_view statement) {
+  if (error.disposition() != Disposition::stop) return std::current_exception();
+  // Waiting statements of the framework are sent along, and may be the ones that failed.
+  const std::string text = error.what();
+  const bool is_of_service = text.contains(Command{}.doing());
+  return std::make_exception_ptr(
+      Error(Disposition::retry, is_of_service ? with_grant_advice(text, statement) : text, error.reason_class()));
 }
 
 std::string with_grant_advice(std::string error, std::string_view statement) {

@@ -337,8 +337,13 @@ std::vector<WaitingMessage> PostgresPendingMessages::timers_of(const std::set<Sa
 
 void PostgresPendingMessages::wake_notices(std::string_view consumer,
                                            const std::map<StreamName, std::string>& aggregates) {
-  for (const auto& [stream, aggregate] : aggregates)
-    session_.later(wake_awaited, {std::string(consumer), stream.category, stream.key, aggregate});
+  for (const auto& [stream, aggregate] : aggregates) {
+    const ParameterList parameters{std::string(consumer), stream.category, stream.key, aggregate};
+    if (session_.is_serializable())
+      session_.after_commit(wake_awaited, parameters);
+    else
+      session_.later(wake_awaited, parameters);
+  }
 }
 
 void PostgresPendingMessages::wake_untried(std::string_view consumer, std::span<const std::string> message_ids) {
@@ -346,7 +351,10 @@ void PostgresPendingMessages::wake_untried(std::string_view consumer, std::span<
 }
 
 void PostgresPendingMessages::remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) {
-  for (const auto& id : message_ids) session_.later(remove, {std::string(consumer), id});
+  for (const auto& id : message_ids) {
+    session_.later(remove, {std::string(consumer), id});
+    if (session_.has_old_snapshot()) session_.after_commit(remove, {std::string(consumer), id});  // a command's retry
+  }
 }
 
 std::vector<WaitingMessage> PostgresPendingMessages::look(std::string_view consumer, const Filter& filter,

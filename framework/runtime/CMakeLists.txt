@@ -53,31 +53,29 @@ quadrille_library(runtime
     control/vitals.cpp
     dispatch/catch_up.cpp
     dispatch/dispatcher.cpp
-    engine/batch_committer.cpp
-    engine/batch_reader.cpp
-    engine/batch_resources.cpp
-    engine/commit_invariants.cpp
-    engine/crash_count.cpp
-    engine/crash_notes.cpp
-    engine/crash_witness.cpp
-    engine/deferred_changes.cpp
+    engine/commit/batch_committer.cpp
+    engine/commit/batch_reader.cpp
+    engine/commit/batch_resources.cpp
+    engine/commit/commit_invariants.cpp
+    engine/crashes/crash_count.cpp
+    engine/crashes/crash_notes.cpp
+    engine/crashes/crash_witness.cpp
+    engine/commit/deferred_resources.cpp
     engine/engine.cpp
     engine/engine_health.cpp
-    engine/failed_attempt.cpp
-    engine/job.cpp
-    engine/job_rows.cpp
-    engine/key_guard.cpp
-    engine/lost_calls.cpp
-    engine/optimistic_commit.cpp
-    engine/pending_retry.cpp
-    engine/read_guard.cpp
-    engine/scheduler.cpp
-    engine/step_profiles.cpp
+    engine/jobs/failed_attempt.cpp
+    engine/jobs/job.cpp
+    engine/jobs/job_rows.cpp
+    engine/commit/key_guard.cpp
+    engine/commit/lost_calls.cpp
+    engine/commit/optimistic_commit.cpp
+    engine/jobs/pending_retry.cpp
+    engine/scheduling/scheduler.cpp
+    engine/scheduling/step_profiles.cpp
     engine/step_run.cpp
-    engine/step_session.cpp
-    engine/step_transaction.cpp
-    engine/transaction_loans.cpp
-    engine/uncounted_runs.cpp
+    engine/step_sql/step_session.cpp
+    engine/commit/step_transaction.cpp
+    engine/commit/uncounted_runs.cpp
     exports/exporter.cpp
     exports/exports.cpp
     fencing/lease_keeper.cpp

@@ -38,8 +38,6 @@ const std::map<Counter, Description>& counters() {
       {Counter::step_timeouts, {"step_timeouts_total", "Runs of a step that exceeded its timeout.", {"step"}}},
       {Counter::step_reruns,
        {"step_reruns_total", "Runs of a step that were discarded and repeated. They are no attempts.", {"step", "reason"}}},
-      {Counter::own_transactions,
-       {"step_own_transactions_total", "Runs of a step that could not share a transaction.", {"step", "reason"}}},
       {Counter::messages_parked,
        {"messages_parked_total", "Messages parked (dead-lettered) for an operator.", {"reason"}, reasons}},
       {Counter::messages_resumed, {"messages_resumed_total", "Stuck messages that were eventually handled.", {}}},

@@ -22,7 +22,6 @@ enum class Counter {
   step_retries,          ///< reason
   step_timeouts,         ///< step
   step_reruns,           ///< step, reason
-  own_transactions,      ///< step, reason
   messages_parked,       ///< reason
   messages_resumed,      ///< how
   inbox_duplicates,      //

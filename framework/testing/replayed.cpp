@@ -39,6 +39,9 @@ class StepAnswers::AnsweredStep final : public runtime::EffectStep {
         "the test has no rows for `" + std::string(statement) +
         "`; add .sql(STATEMENT, ROWS) to the step's answers, or write the test with --store postgres");
   }
+  void write_sql(std::string_view statement, std::span<const std::string> parameters) override {
+    if (!take(std::string(statement)) && answers_.runs_sql_) EffectStep::write_sql(statement, parameters);
+  }
 
  private:
   void perform(Effect& /*effect*/, const std::function<void()>& execute) const override { execute(); }

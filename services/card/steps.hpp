@@ -28,20 +28,20 @@ struct Order : steps::Order {
   }
 
   OrderPlaced place(const PlaceOrder& order, Step& step) override {
-    step.query("INSERT INTO orders (order_id, account, cents) VALUES ($1, $2, $3)", order.order_id(), order.account(),
-               order.cents());
+    step.execute("INSERT INTO orders (order_id, account, cents) VALUES ($1, $2, $3)", order.order_id(), order.account(),
+                 order.cents());
     return quadrille::from<OrderPlaced>(order);
   }
 
   OrderCancelled cancel(const OrderPlaced& order, Step& step, const CancelCause& cause) override {
     auto cancelled = quadrille::from<OrderCancelled>(cause);
-    step.query("UPDATE orders SET status = 'cancelled', reason = $2 WHERE order_id = $1", order.order_id(),
-               cancelled.reason());
+    step.execute("UPDATE orders SET status = 'cancelled', reason = $2 WHERE order_id = $1", order.order_id(),
+                 cancelled.reason());
     return cancelled;
   }
 
   OrderCompleted complete(const ParcelShipped& parcel, Step& step) override {
-    step.query("UPDATE orders SET status = 'shipped' WHERE order_id = $1", parcel.order_id());
+    step.execute("UPDATE orders SET status = 'shipped' WHERE order_id = $1", parcel.order_id());
     return OrderCompleted{};
   }
 };
@@ -56,8 +56,8 @@ struct Payment : steps::Payment {
   }
 
   static auto book(const PaymentPending& payment, Step& step) {
-    step.query("INSERT INTO payments (order_id, charge_id, cents) VALUES ($1, $2, $3)", step.key(), payment.charge_id(),
-               payment.cents());
+    step.execute("INSERT INTO payments (order_id, charge_id, cents) VALUES ($1, $2, $3)", step.key(),
+                 payment.charge_id(), payment.cents());
     return quadrille::from<PaymentCharged>(payment);
   }
 
@@ -94,7 +94,7 @@ struct Payment : steps::Payment {
 
   PaymentRefunded refund(const PaymentCharged& charged, Step& step, const ShipmentRefused& refused) override {
     bank.post(step, "/refunds", {{"charge", charged.charge_id()}});
-    step.query("UPDATE payments SET refunded = true WHERE order_id = $1", charged.order_id());
+    step.execute("UPDATE payments SET refunded = true WHERE order_id = $1", charged.order_id());
     step.log().info("refunded ", charged.cents(), " cents of ", charged.charge_id());
     return quadrille::from<PaymentRefunded>(charged, refused);
   }

@@ -6,12 +6,12 @@ namespace board {
 
 struct Board : steps::Board {
   void note_placed(const Placed& order, Step& step) override {
-    step.query("INSERT INTO orders (id, item) VALUES ($1, $2) ON CONFLICT (id) DO UPDATE SET item = $2",
-               order.order_id(), order.item());
+    step.execute("INSERT INTO orders (id, item) VALUES ($1, $2) ON CONFLICT (id) DO UPDATE SET item = $2",
+                 order.order_id(), order.item());
   }
   void note_shipped(const Shipped& order, Step& step) override {
-    step.query("INSERT INTO orders (id, shipped) VALUES ($1, true) ON CONFLICT (id) DO UPDATE SET shipped = true",
-               order.order_id());
+    step.execute("INSERT INTO orders (id, shipped) VALUES ($1, true) ON CONFLICT (id) DO UPDATE SET shipped = true",
+                 order.order_id());
   }
 };
 

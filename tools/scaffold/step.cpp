@@ -231,7 +231,7 @@ void edit_test(Edits& edits, const Plan& plan) {
 }  // namespace
 
 std::string first_implementation(const std::vector<std::string>& events, const std::string& scope) {
-  if (events.empty()) return "// Write to your tables with step.query().";
+  if (events.empty()) return "// Write to your tables with step.execute().";
   std::string text = "return quadrille::from<" + scope + events.front() + ">(trigger);";
   for (std::size_t i = 1; i < events.size(); ++i) text += (i == 1 ? "  // or " : ", ") + scope + events[i];
   return text;

@@ -28,7 +28,7 @@ class Rerun final : runtime::StepDatabase {
     try {
       if (!load()) return "";
       const auto decision = decide();
-      if (calls_outside_) before_outside_call();  // the step has caught the error
+      if (calls_outside_) before_outside_call({});  // the step has caught the error
       if (!same_events(decision.events)) return "the step returns other events now; check its holds and SQL";
       if (after_unproven && uses_database_)
         return "its holds and SQL were not restored, because they may depend on this saga's item above; correct that "
@@ -51,7 +51,7 @@ class Rerun final : runtime::StepDatabase {
     uses_database_ = true;
     operation(*transaction_);
   }
-  void before_outside_call() override {
+  void before_outside_call(runtime::AfterReads /*after_reads*/) override {
     calls_outside_ = true;
     throw Error(Disposition::park,
                 "the step calls another system, so it was not rerun; redo its holds and SQL, or just accept this item "

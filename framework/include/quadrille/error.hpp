@@ -69,7 +69,7 @@ class VersionConflict final : public Error {
 };
 
 /// Another transaction was in the way: a deadlock, or an order that no two could have run in. Nobody is at fault.
-class Contention final : public Error {
+class Contention : public Error {
  public:
   explicit Contention(const std::string& what) : Error(Disposition::retry, what) {}
 };

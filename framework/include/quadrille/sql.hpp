@@ -4,6 +4,7 @@
 
 #include <array>
 #include <charconv>
+#include <chrono>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -24,8 +25,9 @@ namespace quadrille {
 /// The parameter of Step::sql() that stands for NULL. PostgreSQL's text cannot contain its NUL bytes.
 inline constexpr std::string_view sql_null{"\0NULL\0", 6};
 
-/// PostgreSQL has rejected the data of a step's statement, as for a constraint or by RAISE. Only that statement is
-/// undone, so the step may catch this and continue. Deadlocks, timeouts and missing privileges are other Errors.
+/// PostgreSQL has rejected the data of Step::query(), as for a constraint, a policy of row security or by
+/// RAISE. Only that statement is undone, so the step may catch this and continue. Timeouts and missing privileges are
+/// other Errors.
 class SqlError final : public Error {
  public:
   SqlError(const Error& error, std::string sqlstate, std::string constraint)
@@ -85,11 +87,31 @@ struct DefaultSqlType<Time> {
   }
 };
 
+/// timestamptz, for the times of Step and others of the system's clock.
+template <class Duration>
+struct DefaultSqlType<std::chrono::sys_time<Duration>> {
+  static std::string write(std::chrono::sys_time<Duration> value) {
+    const auto seconds = std::chrono::floor<std::chrono::seconds>(value);
+    const auto nanos = std::chrono::floor<std::chrono::nanoseconds>(value - seconds);
+    return write_time({seconds.time_since_epoch().count(), static_cast<std::int32_t>(nanos.count())});
+  }
+  static bool read(const std::string& text, std::chrono::sys_time<Duration>& value) {
+    const auto time = read_time(text);
+    if (!time) return false;
+    const auto micros = std::chrono::seconds(time->seconds) + std::chrono::microseconds(time->nanos / 1000);
+    const std::chrono::duration<double> exact = micros;
+    if (exact <= Duration::min() || exact >= Duration::max()) return false;  // nanoseconds end in the year 2262
+    value = std::chrono::sys_time<Duration>(std::chrono::floor<Duration>(micros));
+    return true;
+  }
+};
+
 }  // namespace sql_detail
 
 /// Converts a parameter or column of Step::query() to and from PostgreSQL's text format. Specialize it for your own
-/// types. read() returns false for a text that is no such value. google.protobuf.Timestamp is a timestamptz, unless one
-/// of your specializations matches it. quadrille/sql_types.hpp adds arrays in the same way.
+/// types. read() returns false for a text that is no such value. google.protobuf.Timestamp and the time points of
+/// std::chrono::system_clock are a timestamptz, unless one of your specializations matches them.
+/// quadrille/sql_types.hpp adds arrays in the same way.
 template <class Value>
 struct SqlType : sql_detail::DefaultSqlType<Value> {};
 

@@ -2,7 +2,7 @@
 
 /// Further types for Step::query(): arrays, and the bytes of a bytea column.
 ///
-///     step.query("INSERT INTO parcels VALUES ($1, $2)", order.items(), order.label());
+///     step.execute("INSERT INTO parcels VALUES ($1, $2)", order.items(), order.label());
 ///     step.query<std::vector<std::string>, quadrille::Bytea>("SELECT items, label FROM parcels");
 #include "quadrille/sql.hpp"  // IWYU pragma: export
 

@@ -147,8 +147,8 @@ class Step : protected detail::StepRuntime {
 
   /// @name Your own tables
   /// @{
-  /// Runs a statement with the parameters $1, $2 and so on: `query<std::string, int>("SELECT ...", id, true)`. An empty
-  /// std::optional is NULL. See SqlType.
+  /// Runs a statement at once, with the parameters $1, $2 and so on: `query<std::string, int>("SELECT ...", id, true)`.
+  /// An empty std::optional is NULL. See SqlType. Throws SqlError if PostgreSQL rejects the data.
   template <class... Columns, class... Parameters>
   std::vector<std::tuple<Columns...>> query(std::string_view statement, const Parameters&... parameters) {
     std::vector<std::tuple<Columns...>> rows;
@@ -156,10 +156,16 @@ class Step : protected detail::StepRuntime {
       rows.push_back(sql_detail::read_row<Columns...>(row, std::index_sequence_for<Columns...>()));
     return rows;
   }
+  /// For a write whose result the step does not need. It is sent with the next query or with the commit, which saves a
+  /// round trip. Its error cannot be caught, and fails the attempt.
+  template <class... Parameters>
+  void execute(std::string_view statement, const Parameters&... parameters) {
+    write_sql(statement, std::vector<std::string>{sql_detail::parameter(parameters)...});
+  }
   /// Like undo_changes(), but only for the statements.
   void undo_sql() { sql(detail::undo_sql_statement, {}); }
   using Row = std::vector<std::optional<std::string>>;
-  /// The same with text parameters and columns.
+  /// Like query(), with text parameters and columns.
   virtual std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) = 0;
   /// @}
 

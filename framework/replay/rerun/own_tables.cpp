@@ -7,7 +7,7 @@ namespace quadrille::rerun {
 bool OwnTables::contradicts(const control::v1::Effect& recorded) try {
   if (recorded.redacted_result() || !recorded.redacted_argument().empty()) return true;
   const std::vector<std::string> parameters(recorded.argument().begin() + 1, recorded.argument().end());
-  const auto rows = transaction().step_sql(recorded.argument(0), parameters);
+  const auto rows = transaction().step_sql().query(recorded.argument(0), parameters, {});
   if (recorded.exception() != control::v1::Effect::NONE) return true;
   std::multiset<SqlRow> expected;
   for (const auto& row : recorded.row()) {
@@ -57,7 +57,7 @@ Transaction& OwnTables::transaction() {
 void OwnTables::end_step(bool keeps) try {
   const auto step = std::move(step_);
   if (!step || !keeps) return;
-  step->end_step_sql();
+  step->step_sql().end();
   step->commit();
 } catch (const Error&) {
   abandon();
@@ -70,7 +70,7 @@ void OwnTables::abandon() {
 
 void OwnTables::note_changed(const control::v1::Effect& effect) {
   if (effect.function() != "sql" || effect.argument().empty()) return;
-  for (const auto& write : shape_of(effect.argument(0)).writes) changed_.insert(write.table);
+  changed_.merge(shape_of(effect.argument(0)).writes);
 }
 
 void OwnTables::note_changed(const control::v1::StepRecord& record) {

@@ -69,7 +69,10 @@ class WatchedStep final : public runtime::EffectStep {
   }
 
   std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) override {
-    return tables_.transaction().step_sql(statement, parameters);
+    return tables_.transaction().step_sql().query(statement, parameters, {});
+  }
+  void write_sql(std::string_view statement, std::span<const std::string> parameters) override {
+    sql(statement, parameters);
   }
 
  private:

@@ -2,6 +2,7 @@
 
 #include "ports/store.hpp"
 #include "runtime/calls/call_conflicts.hpp"
+#include "runtime/calls/earlier_results.hpp"
 #include "runtime/steps/failure.hpp"
 #include "runtime/steps/part.hpp"
 
@@ -19,8 +20,6 @@ void apply(CallRecord& call, CallEvent event, std::optional<std::string> answer 
 /// The runs of a job that were discarded to prevent a lost update. The next one may read other rows, and so leave out
 /// an answered call, which is then listed.
 struct DiscardedRuns {
-  /// Of the calls that they would have made next. Such a call does not take the place of one that is left out.
-  std::set<std::string> next_requests{};
   bool may_have_reversed = false;  ///< one of them has refused or failed, so a call may have undone an earlier one
 };
 
@@ -36,6 +35,7 @@ struct JobCalls {
   std::string command{};
   std::optional<WaitingMessage> retry{};  ///< see CallStart
   std::optional<DiscardedRuns> discarded{};
+  EarlierResults results{};
 };
 
 /// Call records by saga and name.
@@ -57,8 +57,9 @@ struct CallJournal {
   std::set<std::size_t> lost;       ///< sent at most once and given up; they commit as unknown, and are listed too
   std::set<std::size_t> left_out;
   std::vector<OwedWithdrawal> withdrawals;
-  bool has_refused = false;  ///< a step has returned a failure event
-  std::string reused{};      ///< the keys of stored answers that the steps got, and that no retry asks for again
+  std::size_t calls_so_far = 0;  ///< of this run, with its reads; an index into calls.results
+  bool has_refused = false;      ///< a step has returned a failure event
+  std::string reused{};          ///< the keys of stored answers that the steps got, and that no retry asks for again
   std::optional<Outages::Wait> outage{};  ///< set if the step has failed because a provider is away
   bool waits_to_catch_up = false;         ///< see JobCalls::catch_up_wait
   bool has_call_failed_for_now = false;   ///< a call or a read has ended the step with a temporary error, or a 429

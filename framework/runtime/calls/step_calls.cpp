@@ -38,6 +38,7 @@ bool may_be_undone(const contract::Step& step) { return step.kind == v1::COMPENS
 ResendWindow resend_window(const contract::Step& step, const detail::CallTerms& terms) {
   constexpr ResendWindow no_limit{-1};
   if (terms.answer_if_lost) return no_limit;  // such a call gets its answer in place of a resend
+  if (terms.has_earlier_result) return no_limit;
   if (step.resend_within) return *step.resend_within;
   if (terms.keeps_keys > std::chrono::years(100)) return no_limit;
   // The last resend has to arrive while the provider still has the key.
@@ -61,7 +62,6 @@ StepCalls::StepCalls(const Run& run) : run_(run) {
 
 void StepCalls::prepare(std::string answer_type) {
   if (stop_) std::rethrow_exception(stop_);
-  run_.database.before_outside_call();
   answer_type_ = std::move(answer_type);
 }
 
@@ -131,14 +131,6 @@ CallDecision StepCalls::decide(const std::string& request, ResendWindow resend_w
   auto journal = own_calls();
   CallRequest asked{.request = request, .now = run_.now, .resend_within = resend_within};
   auto decision = decide_call(journal, asked);
-  // A discarded run would have made this call too, so it does not replace the call that this run has passed over.
-  const auto& discarded = run_.journal.calls.discarded;
-  const bool was_next_call = discarded && discarded->next_requests.contains(request);
-  if (decision.reason == CallDecision::Reason::passed_over && was_next_call) {
-    run_.journal.leave_out_answers(run_.now);
-    journal = own_calls();
-    decision = decide_call(journal, asked);
-  }
   if (decision.replaces_dismissed) forget_dismissed_requests();
   if (decision.action == CallDecision::Action::begin) {
     // The store may already have a call under the new one's name, so the decision is made again with that record.

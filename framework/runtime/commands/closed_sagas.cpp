@@ -1,7 +1,7 @@
 #include "runtime/commands/closed_sagas.hpp"
 
 #include "core/uuid.hpp"
-#include "runtime/engine/job_rows.hpp"
+#include "runtime/engine/jobs/job_rows.hpp"
 
 namespace quadrille::runtime {
 namespace {

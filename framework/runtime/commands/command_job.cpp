@@ -14,7 +14,7 @@
 #include "runtime/commands/closed_sagas.hpp"
 #include "runtime/commands/responses.hpp"
 #include "runtime/commands/submitted_calls.hpp"
-#include "runtime/engine/pending_retry.hpp"
+#include "runtime/engine/jobs/pending_retry.hpp"
 #include "runtime/records/skipped_steps.hpp"
 #include "runtime/records/step_recorder.hpp"
 #include "runtime/steps/personal_text.hpp"

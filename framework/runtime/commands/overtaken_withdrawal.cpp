@@ -1,7 +1,7 @@
 #include "runtime/commands/overtaken_withdrawal.hpp"
 
 #include "core/withdrawal.hpp"
-#include "runtime/engine/pending_retry.hpp"
+#include "runtime/engine/jobs/pending_retry.hpp"
 
 #include <algorithm>
 

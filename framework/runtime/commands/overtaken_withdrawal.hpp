@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/engine/job.hpp"
+#include "runtime/engine/jobs/job.hpp"
 
 #include <atomic>
 #include <span>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/engine/job.hpp"
+#include "runtime/engine/jobs/job.hpp"
 
 /// The calls of a command that runs in its caller's transaction. Their records commit outside it, and the caller may
 /// still roll back. The command's pending message therefore looks for a row that has committed with the command.

@@ -3,7 +3,7 @@
 #include "core/key.hpp"
 #include "runtime/commands/responses.hpp"
 #include "runtime/commands/submitted_calls.hpp"
-#include "runtime/engine/failed_attempt.hpp"
+#include "runtime/engine/jobs/failed_attempt.hpp"
 #include "runtime/records/step_recorder.hpp"
 #include "runtime/records/step_spans.hpp"
 

@@ -12,7 +12,7 @@
 #include "runtime/commands/closed_sagas.hpp"
 #include "runtime/control/call_settlement.hpp"
 #include "runtime/control/control_messages.hpp"
-#include "runtime/engine/job_rows.hpp"
+#include "runtime/engine/jobs/job_rows.hpp"
 #include "runtime/exports/exports.hpp"
 #include "runtime/steps/edited_retry.hpp"
 #include "runtime/steps/erased.hpp"

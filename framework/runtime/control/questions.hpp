@@ -2,7 +2,7 @@
 
 #include "ports/store.hpp"
 #include "quadrille/control/v1/control.pb.h"
-#include "runtime/engine/backlog_mark.hpp"
+#include "runtime/engine/scheduling/backlog_mark.hpp"
 
 #include <string>
 #include <utility>

@@ -3,7 +3,7 @@
 #include "core/clock.hpp"
 #include "ports/broker.hpp"
 #include "ports/store.hpp"
-#include "runtime/engine/backlog_mark.hpp"
+#include "runtime/engine/scheduling/backlog_mark.hpp"
 #include "telemetry/log.hpp"
 
 #include <functional>

@@ -3,7 +3,7 @@
 #include "core/backoff.hpp"
 #include "core/recurring.hpp"
 #include "core/time_text.hpp"
-#include "runtime/engine/crash_notes.hpp"
+#include "runtime/engine/crashes/crash_notes.hpp"
 
 #include <algorithm>
 #include <system_error>
@@ -117,7 +117,8 @@ std::vector<JobPtr> Engine::slow_jobs(std::chrono::milliseconds time) const {
   const auto since = context_.clock.steady() - time;
   auto jobs = health_.has_error() ? std::vector<JobPtr>() : scheduler_.delayed(since);
   for (const auto& task : tasks_)
-    if (task.run != nullptr && task.run->began <= since) jobs.push_back(task.run->job);
+    if (task.run != nullptr && task.run->began <= since && !task.run->session.calls_serially())
+      jobs.push_back(task.run->job);
   return jobs;
 }
 
@@ -322,7 +323,7 @@ void Engine::stop_on_fatal_failure(Job& job) {
 void Engine::learn_from_reruns(Job& job) {
   for (const auto reason : job.retries.take_reasons()) {
     context_.instruments.metrics.add(telemetry::Counter::step_reruns, {job.step_name(), rule_of(reason).name});
-    if (reason == Rerun::rows_changed || reason == Rerun::busy) profiles_.note_early_locks(job);
+    if (reason == Rerun::conflict) environment_.plans.note_conflict();
     if (reason == Rerun::own_transaction) profiles_.note_own_transaction(job);
   }
 }
@@ -436,21 +437,12 @@ void Engine::learn_from_run(const Job& job, const StepSession::Result& result, s
   // A run that has ended early says nothing about the time that its step needs, unless it has made a call.
   if (job.result.decision() != nullptr || result.has_called)
     profiles_.observe(job, duration - result.database_time, result.has_called);
-  if (result.suits_loans && settings_.drive == Drive::threads) profiles_.note_suits_loans(job, *result.suits_loans);
-  if (result.own) {
-    const auto step = job.step_name();
-    const auto* reason = result.own_reason;
-    profiles_.note_own_transaction(job);
-    context_.instruments.metrics.add(telemetry::Counter::own_transactions, {step, reason});
-    const bool is_news = reported_reasons_.emplace(step, reason).second;
-    if (is_news)
-      context_.log.info("step " + step + " uses a transaction of its own, which is slower than a shared one: " + reason,
-                        {.step = step});
-  }
+  if (result.own) profiles_.note_own_transaction(job);
+  if (result.kind == TransactionKind::reads_and_calls) profiles_.note_calls_serially(job);
   if (!result.error || !job.needs_run()) return;
   try {
     std::rethrow_exception(result.error);
-  } catch (const Error& error) {
+  } catch (const std::exception& error) {
     const auto cause = "step " + job.step_name() + " has waited too long for a lock or a connection, and runs again: ";
     context_.log.warn(cause + job.shown(error.what()), job.about.log);
   }
@@ -461,35 +453,11 @@ void Engine::settle_chain(std::vector<JobPtr> jobs, const JobPtr& last,
   if (own) {
     std::erase(jobs, last);
     last->enter(Stage::committing);
-    commit_own(last, std::move(own));
+    transact(std::span(&last, 1), std::move(own));
   } else {
     committer_.store_answers(std::span(&last, 1));
   }
   settle(jobs);
-}
-
-void Engine::commit_own(const JobPtr& job, std::shared_ptr<StepSession::OwnTransaction> own) {
-  std::vector jobs{job};
-  if (own->loan) {
-    if (own->loan->give_back(job)) return;
-  } else if (lend(*own, jobs)) {
-    transact(jobs, std::move(own));
-    return;
-  }
-  own.reset();  // their SQL is rolled back
-  for (const auto& one : jobs) one->run_again(Rerun::loan_ended);
-  committer_.store_answers(jobs);
-  settle(jobs);
-}
-
-bool Engine::lend(StepSession::OwnTransaction& own, std::vector<JobPtr>& jobs) try {
-  if (!own.may_be_lent || own.transaction->pipeline() == nullptr) return true;
-  own.has_open_step = false;
-  environment_.loans.lend(*own.transaction, own.begun_at, jobs);
-  return true;
-} catch (const Error&) {
-  environment_.loans.note_failed_commit();
-  return false;
 }
 
 // The watchdog

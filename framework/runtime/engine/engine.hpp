@@ -3,10 +3,10 @@
 #include "core/worker_pool.hpp"
 #include "runtime/common/batch_pace.hpp"
 #include "runtime/common/drive.hpp"
-#include "runtime/engine/batch_committer.hpp"
-#include "runtime/engine/crash_witness.hpp"
+#include "runtime/engine/commit/batch_committer.hpp"
+#include "runtime/engine/crashes/crash_witness.hpp"
 #include "runtime/engine/engine_health.hpp"
-#include "runtime/engine/scheduler.hpp"
+#include "runtime/engine/scheduling/scheduler.hpp"
 
 #include <condition_variable>
 #include <list>
@@ -47,7 +47,8 @@ class Engine {
   /// Hands back matching jobs that have waited this long for a limit or for their key, and have not begun.
   [[nodiscard]] std::vector<JobPtr> withdraw_held_up(std::chrono::milliseconds time,
                                                      const std::function<bool(const Job&)>& matches);
-  /// The jobs that have run, or have been delayed, for this long. They stay in the engine.
+  /// The jobs that have run, or have been delayed, for this long. They stay in the engine. A run of the kind
+  /// `reads_and_calls` is left out, because it would conflict with a stored copy of its message.
   [[nodiscard]] std::vector<JobPtr> slow_jobs(std::chrono::milliseconds time) const;
   /// Reads what operators have set for the steps.
   void follow_operator_limits();
@@ -119,10 +120,6 @@ class Engine {
   void learn_from_run(const Job& job, const StepSession::Result& result, std::chrono::nanoseconds duration);
   /// Follows the last run of a chain that no transaction waits for. `last` is the job of that run.
   void settle_chain(std::vector<JobPtr> jobs, const JobPtr& last, std::shared_ptr<StepSession::OwnTransaction> own);
-  /// Commits the job with those that borrow its transaction, or leaves it to its lender.
-  void commit_own(const JobPtr& job, std::shared_ptr<StepSession::OwnTransaction> own);
-  /// Adds the borrowers' jobs. False if the transaction has failed meanwhile.
-  [[nodiscard]] bool lend(StepSession::OwnTransaction& own, std::vector<JobPtr>& jobs);
 
   // The watchdog's thread. All but the first are called with the mutex held.
   void watch(const std::stop_token& stopping);
@@ -156,9 +153,8 @@ class Engine {
   BatchPace pace_;
   EngineHealth health_{context_, settings_.step_limits};
   bool is_batch_posted_ = false;
-  bool leaves_attempts_ = false;                                    ///< of jobs that the stop has given up
-  std::set<std::pair<std::string, std::string>> reported_reasons_;  ///< of own transactions, by step
-  std::set<const JobSource*> saturating_;                           ///< had jobs in the last batch, which was full
+  bool leaves_attempts_ = false;           ///< of jobs that the stop has given up
+  std::set<const JobSource*> saturating_;  ///< had jobs in the last batch, which was full
   Phase phase_ = Phase::running;
 
   std::unique_ptr<WorkerPool> workers_;  ///< for batches and quick steps; keeps a thread even at the thread limit

@@ -2,11 +2,11 @@
 
 #include "runtime/common/places.hpp"
 #include "runtime/common/step_limits.hpp"
-#include "runtime/engine/backlog_mark.hpp"
-#include "runtime/engine/batch_resources.hpp"
-#include "runtime/engine/key_guard.hpp"
-#include "runtime/engine/transaction_loans.hpp"
-#include "runtime/engine/uncounted_runs.hpp"
+#include "runtime/engine/commit/batch_resources.hpp"
+#include "runtime/engine/commit/key_guard.hpp"
+#include "runtime/engine/commit/uncounted_runs.hpp"
+#include "runtime/engine/scheduling/backlog_mark.hpp"
+#include "runtime/engine/step_sql/transaction_plans.hpp"
 #include "runtime/fencing/lease_keeper.hpp"
 #include "runtime/waits/notice_waits.hpp"
 #include "runtime/work/event_handler.hpp"
@@ -30,11 +30,7 @@ struct StepEnvironment {
   Places slow_connections{step_connections};
   Places sql_connections{step_connections + 1};
   Places reading_connections{1};
-  TransactionLoans loans{tuning};
-  KnownStatements slow_statements;
-  KnownStatements rejected_statements;
-  KnownStatements fruitless_writes;  ///< with their parameters; they have lately changed no row
-  KnownQueries queries;
+  TransactionPlans plans{tuning};
   BacklogMark backlog;
   Orphans orphans;
   UncountedRuns uncounted;

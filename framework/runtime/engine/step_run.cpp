@@ -1,7 +1,7 @@
 #include "runtime/engine/step_run.hpp"
 
 #include "core/utf8.hpp"
-#include "runtime/engine/crash_witness.hpp"
+#include "runtime/engine/crashes/crash_witness.hpp"
 #include "runtime/records/step_recorder.hpp"
 
 #include <unordered_map>
@@ -49,7 +49,7 @@ std::vector<std::vector<JobPtr>> chains_of(std::span<const JobPtr> jobs) {
 StepRun::StepRun(StepEnvironment& environment, JobPtr its_job, Chain& chain, StepProfiles::Habits habits)
     : job(std::move(its_job)),
       began(environment.clock.steady()),
-      session(environment, *job, {chain.last != nullptr, chain.has_sql, std::move(habits)}),
+      session(environment, *job, {chain.last != nullptr, habits}),
       environment_(environment),
       chain_(chain),
       unit_(environment.part, session, environment.limits, environment.clock.now()),
@@ -79,7 +79,7 @@ std::optional<Failure> StepRun::decide() {
     failure.reason = unit_.shown(std::move(failure.reason));
     explain_by_calls(failure, unit_.journal());
     try {
-      session.catch_up("direct");  // the failure counts only if the results that led to it were right
+      session.apply_resources();  // the failure counts only if the results that led to it were right
     } catch (...) {
       return current_failure(failure.step);
     }
@@ -94,26 +94,12 @@ std::optional<StepSession::Result> StepRun::run() {
   // The session's own error, such as a lock timeout, fails the run even if the step has caught it.
   if (result->error) try {
       std::rethrow_exception(result->error);
-    } catch (const Error&) {
+    } catch (const std::exception&) {
       failure = current_failure(failure ? failure->step : job->step_name());
     }
-  job->calls.records = unit_.journal().calls.records;
-  keep_hints(*result, failure);
-  // A borrower may have failed on rows that are never committed.
-  const bool has_borrowed = result->own && result->own->loan;
-  if (failure && has_borrowed && !result->rerun) {
-    result->rerun = Rerun::loan_ended;
-    result->suits_loans = false;
-  }
+  keep_for_next_run(*result, failure);
   if (result->rerun || failure) result->own.reset();  // rolls back
-
-  const bool rows_have_changed = result->rerun == Rerun::rows_changed;
-  if (rows_have_changed) job->retries.note_changed_rows();
-  if (rows_have_changed && job->retries.rows_changed_too_often(environment_.tuning)) {
-    failure = {Failure::Kind::transient,
-               "the rows that the step reads and then writes keep changing; add FOR UPDATE to its query",
-               ReasonClass::overload, job->step_name()};
-  } else if (const auto reason = result->rerun) {
+  if (const auto reason = result->rerun) {
     job->run_again(*reason);
     return result;
   }
@@ -128,24 +114,19 @@ std::optional<StepSession::Result> StepRun::run() {
   return result;
 }
 
-void StepRun::keep_hints(const StepSession::Result& result, const std::optional<Failure>& failure) {
-  const bool was_busy = failure && failure->kind == Failure::Kind::busy;
-  auto& hints = job->lock_hints;
-  hints.early_locks = session.reads().needed();
-  if (was_busy) hints.first_turns = session.reads().turns();
-  hints.blocked_statement = was_busy ? session.reads().blocked() : std::nullopt;
-  // It has come to a call with a whole table locked. Later runs take narrower locks, until that call has its answer.
-  if (result.had_wide_lock) hints.narrow_until = job->answers();
+void StepRun::keep_for_next_run(const StepSession::Result& result, const std::optional<Failure>& failure) {
+  auto& journal = unit_.journal();
+  job->transaction_kind = result.kind;
+  job->calls.records = journal.calls.records;
+  job->calls.results = std::move(journal.calls.results);
+  if (result.kind == TransactionKind::writes || job->calls.results.empty()) return;
 
-  // The next run may read other rows, and then change or leave out a call that this one has made.
-  const bool runs_again = result.rerun || was_busy;
-  if (!runs_again || hints.early_locks.empty() || job->answers() == 0) return;
+  // Another run may read other rows, and then leave out a call that this one has made.
   auto discarded = job->calls.discarded.value_or(DiscardedRuns());
-  if (result.next_request) discarded.next_requests.insert(*result.next_request);
   // A step that refuses or fails often reverses its earlier call with a later one, which must then not be left out.
-  const bool has_thrown_by_itself = failure && !was_busy && !result.next_request;
-  if (unit_.journal().has_refused || has_thrown_by_itself) discarded.may_have_reversed = true;
-  job->calls.discarded = std::move(discarded);
+  const bool has_thrown_by_itself = failure && !result.rerun && !result.error;
+  if (journal.has_refused || has_thrown_by_itself) discarded.may_have_reversed = true;
+  job->calls.discarded = discarded;
 }
 
 void StepRun::store_failure(Failure failure) {
@@ -154,24 +135,20 @@ void StepRun::store_failure(Failure failure) {
   const bool waits_for_another_step = waits && !failure.is_postponed();
   if (job->is_durable() && !waits_for_another_step) unit_.journal().advise(failure);
   const bool is_parked_with_a_call = failure.hopeless() && job->has_open_call();
-  if (is_parked_with_a_call && job->retries.has_seen_rows_change())
-    failure.reason.insert(
-        0, "rows that the step had read have changed, so it ran again (FOR UPDATE in its query prevents that): ");
+  if (is_parked_with_a_call && failure.needs_settlement && unit_.journal().calls.discarded)
+    failure.reason +=
+        "; the step has run again after its call, and its SQL has returned something else. Build the request from "
+        "the trigger, step.now() and the call's key, or lock its rows with FOR UPDATE";
   job->fail(std::move(failure), environment_.clock.steady(), environment_.tuning);
   if (job->result.failure() != nullptr) job->result.build_on(chain_.last);
 }
 
 void StepRun::store_decision(StepSession::Result& result) {
   const auto& decided = job->result.set_decision({unit_.take_decision(), std::move(result.deferred)});
-  const auto& deferred = decided.deferred;
-  environment_.notice_waits.expect(deferred.correlations, environment_.clock.steady());
+  environment_.notice_waits.expect(decided.deferred.correlations, environment_.clock.steady());
   job->result.build_on(std::exchange(chain_.last, decided.mark));
-  // The step has caught an error of its own transaction, which may fail the commit.
-  const bool has_caught_an_error = result.own && result.has_failed;
-  if (has_caught_an_error && deferred.changes.empty()) job->retries.suspect(environment_.tuning);
   chain_.aggregates = unit_.take_aggregates();
   job->loaded.note_decision_from(chain_.aggregates);
-  for (const auto& change : deferred.changes) chain_.has_sql |= std::holds_alternative<DeferredStatement>(change);
 }
 
 }  // namespace quadrille::runtime

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/engine/step_session.hpp"
+#include "runtime/engine/step_sql/step_session.hpp"
 
 namespace quadrille::runtime {
 
@@ -8,7 +8,6 @@ namespace quadrille::runtime {
 struct Chain {
   std::map<std::string, Folded> aggregates;
   DecisionMark last;
-  bool has_sql = false;
 };
 
 /// Groups loaded jobs by the keys that they share, and keeps their order.
@@ -30,7 +29,7 @@ class StepRun {
  private:
   [[nodiscard]] std::optional<Failure> decide();
   /// Leaves in the job what its next run needs to know about this one's SQL and calls.
-  void keep_hints(const StepSession::Result& result, const std::optional<Failure>& failure);
+  void keep_for_next_run(const StepSession::Result& result, const std::optional<Failure>& failure);
   void store_failure(Failure failure);
   void store_decision(StepSession::Result& result);
 

@@ -8,8 +8,8 @@
 
 namespace quadrille::runtime {
 
-/// The engine's constants. They decide which path a job takes and how soon, and thus which steps share a transaction
-/// and its SQL `now()`. The simulation varies them, so that it reaches rare paths.
+/// The engine's constants. They decide which path a job takes and how soon, and never its result. The simulation varies
+/// them, so that it reaches rare paths.
 struct Tuning {
   using Milliseconds = std::chrono::milliseconds;
 
@@ -25,7 +25,6 @@ struct Tuning {
   Milliseconds backlog_for_timers{200};     ///< and while a timer waits, any that has not ended by then
   Milliseconds notice_patience{500};        ///< a notice that has not ended by then is stored and acknowledged
   Milliseconds no_assumptions_for{30'000};  ///< after a wrong one, because it costs a transaction; see Pipeline
-  Milliseconds slow_batch{190};             ///< the next batches assume nothing, so that they find a slow statement
 
   // Workers
   std::uint32_t trial_runs = 3;      ///< quick runs under an attempt, because a step may turn out to call
@@ -38,23 +37,14 @@ struct Tuning {
   std::function<bool()> finishes_in_time{};
 
   // SQL
-  int reserved_connections = 4;                ///< for batches, the leases, the relay and steps that make no call
-  std::uint32_t runs_under_attempt = 100;      ///< after a run that needed its own transaction
-  std::uint32_t runs_with_early_locks = 1000;  ///< after a run whose query did not hold
-  Milliseconds slow_statement{50};             ///< it leaves a connection to others, and no batch repeats it
-  std::size_t max_assumed_rows = 200;          ///< ends a loop that waits for an empty result of RETURNING 1
-  Milliseconds longest_lock_timeout{1600};     ///< see lock_timeout_after()
-
-  // Loans of a step's own transaction
-  Milliseconds loan_wait{20};      ///< then one of the runs that wait for a loan begins another transaction
-  Milliseconds longest_loan{100};  ///< also the longest wait for one; a lender grants loans for half as long
-  Milliseconds no_loans_for{5000};
-  std::size_t max_borrowers = 30;  ///< each needs a subtransaction or two, and PostgreSQL caches 64
+  int reserved_connections = 4;              ///< for batches, the leases, the relay and steps that make no call
+  std::uint32_t runs_under_attempt = 100;    ///< after a run that needed its own transaction
+  std::uint32_t serial_after_conflict = 16;  ///< see TransactionPlans
+  Milliseconds longest_lock_timeout{1600};   ///< see lock_timeout_after()
 
   // Reruns
   std::size_t max_held_log_lines = 1000;   ///< of one run; further ones are written at once
   std::uint32_t free_contentions = 5;      ///< further ones are failed attempts
-  std::uint32_t free_changed_reads = 50;   ///< the same; each of them adds a lock to the next run
   std::uint32_t free_busy_runs = 12;       ///< the same; they take about half a minute
   std::uint32_t commits_before_blame = 2;  ///< then a job's writes are checked separately, to find the job at fault
 

@@ -92,11 +92,11 @@ std::string SqlList::page_statement(std::uint32_t limit, std::uint32_t offset) c
 }
 
 std::vector<SqlRow> SqlList::read(const std::string& statement, const std::vector<std::string>& values) const {
-  // The rollback undoes settings and roles. After step_sql(), it also releases the session's advisory locks.
+  // The rollback undoes settings and roles. After a step's query, it also releases the session's advisory locks.
   const auto transaction = store_.begin();
   transaction->sql(restrict_transaction, {});
   try {
-    return transaction->step_sql(statement, values);
+    return transaction->step_sql().query(statement, values, {});
   } catch (const SqlError& error) {
     throw Rejected(name_ + ": " + error.what(), true);
   } catch (const Error& error) {

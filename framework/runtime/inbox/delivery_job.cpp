@@ -4,7 +4,7 @@
 #include "core/envelope.hpp"
 #include "core/key.hpp"
 #include "core/utf8.hpp"
-#include "runtime/engine/pending_retry.hpp"
+#include "runtime/engine/jobs/pending_retry.hpp"
 #include "runtime/inbox/left_to_newer.hpp"
 
 namespace quadrille::runtime {

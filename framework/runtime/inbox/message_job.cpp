@@ -3,7 +3,7 @@
 #include "core/envelope.hpp"
 #include "core/key.hpp"
 #include "core/trace_context.hpp"
-#include "runtime/engine/pending_retry.hpp"
+#include "runtime/engine/jobs/pending_retry.hpp"
 #include "runtime/inbox/upcast_guard.hpp"
 #include "runtime/records/skipped_steps.hpp"
 

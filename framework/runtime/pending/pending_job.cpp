@@ -1,7 +1,7 @@
 #include "runtime/pending/pending_job.hpp"
 
 #include "core/key.hpp"
-#include "runtime/engine/pending_retry.hpp"
+#include "runtime/engine/jobs/pending_retry.hpp"
 #include "runtime/inbox/left_to_newer.hpp"
 #include "runtime/pending/superseded.hpp"
 #include "runtime/steps/edited_retry.hpp"

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "runtime/engine/engine.hpp"
-#include "runtime/engine/polled_jobs.hpp"
+#include "runtime/engine/jobs/polled_jobs.hpp"
 #include "runtime/inbox/beginning.hpp"
 #include "runtime/inbox/left_to_newer.hpp"
 #include "runtime/steps/retry_policy.hpp"

@@ -13,6 +13,12 @@ EffectStep::Effect make_effect(const char* function, std::initializer_list<std::
   return effect;
 }
 
+EffectStep::Effect statement_effect(std::string_view statement, std::span<const std::string> parameters) {
+  auto effect = make_effect("sql", {statement});
+  for (const auto& parameter : parameters) effect.add_argument(std::string(sql_detail::unmarked(parameter)));
+  return effect;
+}
+
 void store_rows(std::vector<Step::Row> rows, EffectStep::Effect& effect) {
   for (auto& row : rows) {
     auto& stored = *effect.add_row();
@@ -118,10 +124,18 @@ void EffectStep::set_timer(std::string_view timer_step, std::optional<std::chron
 }
 
 std::vector<Step::Row> EffectStep::sql(std::string_view statement, std::span<const std::string> parameters) {
-  auto effect = make_effect("sql", {statement});
-  for (const auto& parameter : parameters) effect.add_argument(std::string(sql_detail::unmarked(parameter)));
+  auto effect = statement_effect(statement, parameters);
   perform_change(effect, [&] { store_rows(inner_.sql(statement, parameters), effect); });
   return take_rows(effect);
+}
+
+void EffectStep::write_sql(std::string_view statement, std::span<const std::string> parameters) {
+  auto effect = statement_effect(statement, parameters);
+  try {
+    perform_change(effect, [&] { runtime_of(inner_).write_sql(statement, parameters); });
+  } catch (const SqlError& rejection) {  // from a recording or a scratch database
+    throw Error(rejection);
+  }
 }
 
 std::vector<control::v1::Effect> timer_effects(const Part& part, const PlannedStep& step,

@@ -33,6 +33,7 @@ class EffectStep : public Step {
   void deadline(std::string_view timer_step, std::chrono::milliseconds after) override;
   void set_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) override;
   std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) override;
+  void write_sql(std::string_view statement, std::span<const std::string> parameters) override;
 
  protected:
   [[nodiscard]] Step& inner() const { return inner_; }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "runtime/engine/job.hpp"
+#include "runtime/engine/jobs/job.hpp"
 
 /// An orchestrator sends a command again until it has the reply. Each resend is a new event with the same command key,
 /// so the inbox does not know it for a duplicate. This folder keeps a command that is answered from running again.

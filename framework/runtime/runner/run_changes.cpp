@@ -12,12 +12,10 @@ namespace quadrille::runtime {
 namespace {
 
 /// Only a RETURNING clause tells a step that its write has changed no row.
-bool may_have_changed_rows(const std::string& statement, bool has_rows, StepDatabase& database) {
-  const auto shape = shape_of(statement);
+bool may_have_changed_rows(const SqlShape& shape, bool has_rows) {
   const bool reports_its_rows = shape.returns_rows && !shape.writes.empty() && shape.verb != "with";
   if (reports_its_rows) return has_rows;
-  if (shape.verb == "call" || shape.verb == "do" || shape.verb == "truncate") return true;
-  return !shape.writes.empty() || database.calls_function_that_writes(statement);
+  return !shape.writes.empty() || shape.verb == "call" || shape.verb == "do" || shape.verb == "truncate";
 }
 
 }  // namespace
@@ -49,6 +47,8 @@ bool RunChanges::has_statements() const {
 std::string RunChanges::changed_rows(StepDatabase& database) const {
   std::string first;
   std::vector<std::string> at_savepoints;
+  std::set<std::string> named_tables;
+  bool has_function = false;
   for (const auto& change : changes_) {
     if (change.kind != Change::Kind::statement) continue;
     const auto control = control_of(change.subject);
@@ -61,13 +61,20 @@ std::string RunChanges::changed_rows(StepDatabase& database) const {
       // With nested savepoints this may go back less far than PostgreSQL does, and never farther.
       if (control == SqlControl::rollback || control == SqlControl::rollback_to) first = at_savepoints.back();
       if (control != SqlControl::rollback_to) at_savepoints.pop_back();
-    } else if (first.empty() && may_have_changed_rows(change.subject, change.has_result, database)) {
+    } else if (first.empty()) {
+      const auto shape = shape_of(change.subject);
+      has_function |= shape.calls_function;
+      named_tables.insert_range(shape.writes);
+      if (!may_have_changed_rows(shape, change.has_result)) continue;
       constexpr std::size_t max_shown = 60;
       first = "rows with `" + to_text(change.subject.substr(0, max_shown)) +
               (change.subject.size() > max_shown ? "...`" : "`");
     }
   }
-  return first;
+  if (!first.empty() || !has_function) return first;
+  for (const auto& table : database.written_tables())  // only PostgreSQL knows what a function has written
+    if (!named_tables.contains(table)) return "rows of " + to_text(table) + " with a function";
+  return "";
 }
 
 bool RunChanges::is_undone_by_refusal(std::size_t index) const {

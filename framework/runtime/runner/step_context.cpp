@@ -189,7 +189,7 @@ void StepContext::set_timer(std::string_view timer_step, std::optional<std::chro
 
 std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<const std::string> parameters) {
   uses_sql_ = true;
-  auto rows = database().sql(statement, part_.parameter_types().encoded(statement, parameters, database(), now_));
+  auto rows = database().query(statement, part_.parameter_types().encoded(statement, parameters, database(), now_));
   if (statement == detail::undo_sql_statement) return rows;  // the store keeps the resources as they are
   if (const auto control = control_of(statement); control == SqlControl::begin || control == SqlControl::savepoint)
     first_savepoint_ = std::min(first_savepoint_, changes_.size());
@@ -197,6 +197,13 @@ std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<co
     for (auto i = first_savepoint_; i < changes_.size(); ++i)
       changes_[i].may_be_rolled_back = changes_[i].kind != Use::place;  // resizing a hold twice does no harm
   return rows;
+}
+
+void StepContext::write_sql(std::string_view statement, std::span<const std::string> parameters) {
+  if (control_of(statement) != SqlControl::none) return static_cast<void>(sql(statement, parameters));
+  uses_sql_ = true;
+  database().execute(
+      {std::string(statement), part_.parameter_types().encoded(statement, parameters, database(), now_)});
 }
 
 }  // namespace quadrille::runtime

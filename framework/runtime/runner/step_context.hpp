@@ -34,6 +34,7 @@ class StepContext final : public Step {
   [[nodiscard]] Round round() const override { return round_; }
   void set_timer(std::string_view timer_step, std::optional<std::chrono::milliseconds> after) override;
   std::vector<Row> sql(std::string_view statement, std::span<const std::string> parameters) override;
+  void write_sql(std::string_view statement, std::span<const std::string> parameters) override;
   [[nodiscard]] StepRunner& step_runner() const override { return runner_; }
   void run_call(detail::OutsideCall& call) const override { runner_.send(call); }
   void note_exchange() override;

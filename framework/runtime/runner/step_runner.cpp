@@ -288,20 +288,46 @@ void StepRunner::send(detail::OutsideCall& call) {
   if (!call.is_read && run_.cause.is_paid)
     throw Error(Disposition::park, "the withdrawal was not sent again, because the success has arrived");
   calls_.prepare(call.requires_json ? "json" : call.answer_type);
-  // A read's answer is not stored, so a wrong prediction must not make the step run again and get another one.
-  if (call.is_read) run_.database.defer_nothing();
+  if (is_in_call_) {  // the next run skips the function around this call
+    run_.database.before_outside_call(AfterReads::stay_open);
+    return reach_outside(call, nullptr);
+  }
+  auto& results = run_.journal.calls.results;
+  const auto place = run_.journal.calls_so_far++;
+  const bool is_new = place >= results.size();
+  if (!is_new && results[place].has_ended && results[place].request == call.request)
+    return reach_outside(call, &results[place]);
+
+  run_.database.before_outside_call(is_new ? AfterReads::release_connection : AfterReads::stay_open);
+  if (is_new) results.resize(place + 1);
+  auto& result = results[place] = {.request = std::string(call.request)};
+  is_in_call_ = true;
+  try {
+    reach_outside(call, nullptr);
+  } catch (const std::exception&) {
+    result.error = std::current_exception();
+  } catch (...) {
+    is_in_call_ = false;
+    throw;
+  }
+  is_in_call_ = false;
+  const bool is_own_error = calls_.is_stopped() || run_.database.has_failed();
+  result.has_ended = !result.error || !is_own_error;
+  result.answer = call.answer;
+  result.response = call.response;
+  if (result.error) std::rethrow_exception(result.error);
+}
+
+void StepRunner::reach_outside(detail::OutsideCall& call, const EarlierResult* earlier) {
   const auto function = [&](std::string key) {
+    if (earlier != nullptr) return earlier->repeat(call);
     std::string answer;
     calls_.reach_provider(std::string(call.provider), [&] { answer = call.function(std::move(key)); });
     return answer;
   };
+  call.terms.has_earlier_result = earlier != nullptr;
   // A read changes nothing at its provider, so it needs neither an idempotency key nor a record.
   call.answer = call.is_read ? function("") : calls_.call(call.request, function, call.terms);
-}
-
-StepDatabase& StepRunner::database() {
-  if (calls_.is_within_call()) run_.database.defer_nothing();
-  return run_.database;
 }
 
 void StepRunner::step_threw(bool by_effect, bool after_call) {

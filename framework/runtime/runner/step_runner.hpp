@@ -44,8 +44,7 @@ class StepRunner final : public detail::Runner {
   [[nodiscard]] std::string cancel_reason(const Message& trigger, std::string_view usual) const override;
   void log(detail::LogLevel level, std::string_view text) const override;
   void send(detail::OutsideCall& call);
-  /// For the step's own effects.
-  [[nodiscard]] StepDatabase& database();
+  [[nodiscard]] StepDatabase& database() const { return run_.database; }
 
   /// Called while the step's exception is handled. `by_effect`: a function of Step has thrown it. `after_call`: the
   /// step has used no resource and no SQL since its last call.
@@ -62,6 +61,8 @@ class StepRunner final : public detail::Runner {
   [[nodiscard]] MessagePtr run_code(const detail::StepEntry& entry, const Message& trigger, Step& step,
                                     const detail::StepCode& code);
   [[nodiscard]] MessagePtr pass_on(const detail::StepEntry& entry, const Message& trigger);
+  /// With `earlier`, that result takes the place of the call's function.
+  void reach_outside(detail::OutsideCall& call, const EarlierResult* earlier);
   /// Runs the reader of a command that answers a wait, if the step has one.
   void read_notice(const detail::StepCode& code);
   /// Null if nothing is recorded.
@@ -86,6 +87,7 @@ class StepRunner final : public detail::Runner {
   RunChanges changes_;
   std::optional<NoticeRun> notice_;
   Withdrawals withdrawals_{run_, calls_, admission_, notes_, *this};
+  bool is_in_call_ = false;  ///< or in a read
   bool has_lost_answer_ = false;
   bool has_own_effect_ = false;  ///< outside of a withdrawal
   bool is_discarded_ = false;

@@ -14,10 +14,11 @@ FROM pg_catalog.pg_prepared_statements, unnest(parameter_types::oid[]) WITH ORDI
 WHERE name = 'quadrille_types' ORDER BY number)";
 
 std::vector<std::string> ask_server(Transaction& transaction, const std::string& statement) {
+  auto& sql = transaction.step_sql();
   std::vector<std::string> types;
-  if (!transaction.try_step_sql("PREPARE quadrille_types AS " + statement, {})) return types;
-  const auto rows = transaction.try_step_sql(read_types, {});
-  static_cast<void>(transaction.try_step_sql("DEALLOCATE quadrille_types", {}));
+  if (!sql.try_query("PREPARE quadrille_types AS " + statement)) return types;
+  const auto rows = sql.try_query(read_types);
+  static_cast<void>(sql.try_query("DEALLOCATE quadrille_types"));
   for (const auto& row : rows.value_or(std::vector<SqlRow>())) types.push_back(row.at(0).value_or(""));
   return types;
 }

@@ -7,35 +7,45 @@
 
 namespace quadrille::runtime {
 
+/// What becomes of a transaction that has only read when its step makes an outside call.
+enum class AfterReads : std::uint8_t {
+  release_connection,  ///< it ends, and a further statement makes the step run again
+  stay_open,           ///< another run would not get past this call either
+};
+
 /// How a step reaches the database. By default, everything happens at once in the transaction of use().
 class StepDatabase {
  public:
   virtual ~StepDatabase() = default;
   /// Runs in the step's own transaction, which may begin only now.
   virtual void use(const std::function<void(Transaction&)>& operation) = 0;
-  /// A statement that the step's author has written.
-  virtual std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) {
+  /// A statement of Step::query().
+  virtual std::vector<SqlRow> query(std::string_view statement, std::span<const std::string> parameters) {
     std::vector<SqlRow> rows;
-    use([&](Transaction& transaction) { rows = transaction.step_sql(statement, parameters); });
+    use([&](Transaction& transaction) { rows = transaction.step_sql().query(statement, parameters, {}); });
     return rows;
   }
-  /// As far as the database's catalog is known.
-  [[nodiscard]] virtual bool calls_function_that_writes(std::string_view /*statement*/) { return false; }
+  /// A statement of Step::execute().
+  virtual void execute(SqlCommand command) {
+    use([&](Transaction& transaction) { transaction.step_sql().execute(std::span(&command, 1)); });
+  }
+  /// See StepSql::written_tables(). Empty if the step's writes cannot be told from others in its transaction.
+  [[nodiscard]] virtual std::set<std::string> written_tables() { return {}; }
   /// A step that has used SQL has returned.
   virtual void end_sql() {
-    use([](Transaction& transaction) { transaction.end_step_sql(); });
+    use([](Transaction& transaction) { transaction.step_sql().end(); });
   }
   /// Marks the point to which discard_changes() goes back.
   virtual void begin_tentative() {
     use([](Transaction& transaction) {
-      transaction.end_step_sql();
+      transaction.step_sql().end();
       transaction.savepoint();
     });
   }
   /// Undoes the statements and the uses of resources since then.
   virtual void discard_changes() {
     use([](Transaction& transaction) {
-      transaction.end_step_sql();
+      transaction.step_sql().end();
       transaction.roll_back_to_savepoint();
     });
   }
@@ -63,10 +73,8 @@ class StepDatabase {
   }
   /// Writes a line of the step's log, unless the run is discarded.
   virtual void log(std::function<void()> write_line) { write_line(); }
-  /// From now on the step does what a second run would not repeat exactly, so none of its changes is deferred.
-  virtual void defer_nothing() {}
-  /// The step is about to call another system. Throws if it has to start again under an attempt.
-  virtual void before_outside_call() {}
+  /// The step is about to call another system. Throws if it has to start again first.
+  virtual void before_outside_call(AfterReads /*after_reads*/) {}
   /// An operation of this step has thrown.
   [[nodiscard]] virtual bool has_failed() const { return false; }
   /// Commits before the step's transaction does, where the step can outlive that transaction.

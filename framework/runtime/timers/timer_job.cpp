@@ -1,7 +1,7 @@
 #include "runtime/timers/timer_job.hpp"
 
 #include "core/trace_context.hpp"
-#include "runtime/engine/pending_retry.hpp"
+#include "runtime/engine/jobs/pending_retry.hpp"
 
 namespace quadrille::runtime {
 namespace {

@@ -1,7 +1,7 @@
 #include "runtime/webhooks/notice_job.hpp"
 
 #include "core/key.hpp"
-#include "runtime/engine/pending_retry.hpp"
+#include "runtime/engine/jobs/pending_retry.hpp"
 #include "runtime/exports/exports.hpp"
 #include "runtime/webhooks/notice_order.hpp"
 

@@ -26,8 +26,8 @@ struct OfficeService final : office::v1::steps::OfficeWith<Office> {
   }
 
   void record_sale(const PaymentCharged& charged, Step& step) override {
-    step.query("INSERT INTO sales (order_id, cents) VALUES ($1, $2) ON CONFLICT DO NOTHING", charged.order_id(),
-               charged.cents());
+    step.execute("INSERT INTO sales (order_id, cents) VALUES ($1, $2) ON CONFLICT DO NOTHING", charged.order_id(),
+                 charged.cents());
   }
 };
 

@@ -1,4 +1,4 @@
-#include "runtime/engine/batch_resources.hpp"
+#include "runtime/engine/commit/batch_resources.hpp"
 
 #include "store_contract.hpp"
 

@@ -1,6 +1,5 @@
 #include "adapters/ports/failing_ports.hpp"
 #include "core/busy.hpp"
-#include "ports/step_sql.hpp"
 
 namespace quadrille {
 namespace {
@@ -10,7 +9,6 @@ Error lost_answer_error() { return {Disposition::retry, "the answer to the commi
 class FailingTransaction final : public Transaction {
   using Fault = FaultsInTurn::Fault;
   using Values = std::span<const std::string>;
-  using Statements = std::span<const DeferredStatement* const>;
 
  public:
   FailingTransaction(std::unique_ptr<Transaction> inner, FaultsInTurn& faults, FaultsInTurn::Caller caller,
@@ -33,7 +31,7 @@ class FailingTransaction final : public Transaction {
   Calls& calls() override { return use("calls").calls(); }
   HistoryStore* history() override { return use("history").history(); }
   Pipeline* pipeline() override { return use("pipeline").pipeline(); }
-  RowLocks& row_locks() override { return use("row_locks").row_locks(); }
+  StepSql& step_sql() override { return use("step_sql").step_sql(); }
 
   BatchStart start_batch(const BatchStart::Question& question) override {
     std::string batch = "batch";
@@ -43,23 +41,8 @@ class FailingTransaction final : public Transaction {
     return use(batch).start_batch(question);
   }
   std::vector<SqlRow> sql(std::string_view text, Values values) override { return use("sql").sql(text, values); }
-  std::vector<SqlRow> step_sql(std::string_view text, Values values) override {
-    return use("step_sql").step_sql(text, values);
-  }
-  std::vector<SqlRow> step_sql_without_savepoint(std::string_view text, Values values) override {
-    return use("step_sql").step_sql_without_savepoint(text, values);
-  }
-  std::optional<std::vector<SqlRow>> try_step_sql(std::string_view text, Values values) override {
-    return use("try_step_sql").try_step_sql(text, values);
-  }
-  std::optional<std::vector<SqlRow>> query_alone(std::string_view text, Values values) override {
-    return use("query_alone").query_alone(text, values);
-  }
-  void end_step_sql() override { use("end_step_sql").end_step_sql(); }
-  void end_step_sql_last(bool is_contained) override { use("end_step_sql").end_step_sql_last(is_contained); }
   void savepoint() override { use("savepoint").savepoint(); }
   void roll_back_to_savepoint() override { inner_->roll_back_to_savepoint(); }
-  DeferredFaults send_deferred(Statements statements) override { return use("deferred").send_deferred(statements); }
   void limit_lock_waits(std::chrono::milliseconds longest) override { inner_->limit_lock_waits(longest); }
   void check() override { use("check").check(); }
 
@@ -154,7 +137,6 @@ class FailingStore final : public Store {
 
   Outlook outlook() const override { return inner_.outlook(); }
   std::shared_ptr<void> prepare_for_calls() override { return inner_.prepare_for_calls(); }
-  SqlEffects inspect(std::string_view text, bool may_connect) override { return inner_.inspect(text, may_connect); }
   void ring() override { inner_.ring(); }
 
  private:

@@ -2,7 +2,7 @@
 #include "migrate/migrate.hpp"
 #include "postgres/postgres_store.hpp"
 #include "quadrille/error.hpp"
-#include "runtime/engine/crash_count.hpp"
+#include "runtime/engine/crashes/crash_count.hpp"
 #include "support/temporary_database.hpp"
 
 #include <gmock/gmock.h>

@@ -21,8 +21,8 @@ struct Payment : steps::Payment {
 
     const auto& details = order.details();
     step.query("SELECT set_config('app.tenant', $1, true)", order.tenant());
-    step.query("INSERT INTO payments VALUES ($1, $2, $3, $4, $5)", order.order_id(), order.tenant(), details.items(),
-               details.receipt(), quadrille::stable_json(details));
+    step.execute("INSERT INTO payments VALUES ($1, $2, $3, $4, $5)", order.order_id(), order.tenant(), details.items(),
+                 details.receipt(), quadrille::stable_json(details));
 
     step.log().info("charged ", order.cents(), " cents");
     auto charged = quadrille::from<PaymentCharged>(order);

@@ -12,12 +12,12 @@ struct Hotel : steps::Hotel {
   BookResult book(const BookRoom& room, Step& step) override {
     if (step.query("UPDATE rooms SET free = free - 1 WHERE city = $1 AND free > 0 RETURNING 1", room.city()).empty())
       return RoomRefused{};
-    step.query("INSERT INTO bookings VALUES ($1, $2)", room.id(), room.city());
+    step.execute("INSERT INTO bookings VALUES ($1, $2)", room.id(), room.city());
     return RoomBooked{};
   }
   RoomCancelled cancel(const CancelRoom& room, Step& step) override {
-    step.query("UPDATE rooms SET free = free + 1 WHERE city = $1", room.city());
-    step.query("DELETE FROM bookings WHERE trip = $1", room.id());
+    step.execute("UPDATE rooms SET free = free + 1 WHERE city = $1", room.city());
+    step.execute("DELETE FROM bookings WHERE trip = $1", room.id());
     return {};
   }
 };

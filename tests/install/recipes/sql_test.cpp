@@ -113,6 +113,20 @@ TEST(ReadModel, TimestampsKeepTheirValueInEveryZone) {
   Scenario<Clock>(database.store()).when(message<Placed>("order_id: '1'"));
 }
 
+TEST(SqlBytes, ReachAChoreographyAsTheyReachAService) {
+  struct Binary : Board {
+    void note_placed(const Placed& order, Step& step) override {
+      step.execute("INSERT INTO orders (id, item) VALUES ($1, length($2::bytea))", order.order_id(),
+                   std::string("\0\\x41", 5));
+    }
+  };
+  Database database(quadrille::root() / "migrations/patterns/board");
+  Choreography system;
+  system.add<steps::Orders>().add<steps::Warehouse>().add<Binary>().tables("board", database.store());
+  system.when(message<PlaceOrder>("order_id: '1' item: 'book'"));
+  EXPECT_EQ(system.sql("board", "SELECT item FROM orders"), std::vector<quadrille::Step::Row>{{"5"}});
+}
+
 /// Runs `use` within a step on PostgreSQL.
 void in_a_step(const std::function<void(quadrille::Step&)>& use) {
   struct User : Board {

@@ -28,7 +28,7 @@ struct Bookkeeper : steps::Bookkeeper {
   Copied read(const shop::order::v1::OrderConfirmed&, Step& step) override {
     return enter<Copied>(step, read_and_write(step, false));
   }
-  /// The first statement finds no row, although a deferred one is assumed to.
+  /// The first statement finds no row.
   Probed probe(const shop::order::v1::OrderRejected&, Step& step) override {
     if (step.query("UPDATE counter SET number = 0 WHERE number < 0 RETURNING 1").empty())
       step.query("UPDATE counter SET number = number + 1");

@@ -350,9 +350,7 @@ class MixTrial {
 
   void collect_evidence() {
     const auto path_in = [](const std::string& mark) { return mark.substr(mark.find(' ') + 1); };
-    std::set<std::string> deferred;
     for (const auto& store : world_.stores) {
-      deferred.insert(store.committed().deferred_values.begin(), store.committed().deferred_values.end());
       for (const auto& record : store.committed().step_records)
         if (!evidence_.step_records.emplace_back().ParseFromString(record.bytes))
           throw std::logic_error("unreadable step record");
@@ -366,7 +364,9 @@ class MixTrial {
         evidence_.pending_messages.push_back(message.step + " of " + message.stream.key + ": " + message.reason);
     }
     for (const auto& [mark, count] : evidence_.rows)
-      reach(path_in(mark), deferred.contains(mark) ? Feature::plain_sql : Feature::own_transaction);
+      reach(path_in(mark), mix_.body(mark.substr(0, mark.find(' ')), path_in(mark)).sql == Body::Sql::insert
+                               ? Feature::execute
+                               : Feature::query);
     for (const auto& [name, change] : evidence_.resources)
       if (change > 0) reach(path_in(name), Feature::resources);
   }

@@ -164,7 +164,7 @@ class MixSteps final : public detail::StepsBase {
   void write(const Body& body, const std::string& mark, Step& step) const {
     step.keep_changes();  // the marks count the runs that commit
     if (body.counts) static_cast<void>(step.add(mark, 1));
-    if (body.sql == Body::Sql::insert) step.query("INSERT INTO marks VALUES ($1)", mark);
+    if (body.sql == Body::Sql::insert) step.execute("INSERT INTO marks VALUES ($1)", mark);
     if (body.sql == Body::Sql::unique_insert) step.query("INSERT INTO marks VALUES ($1, true)", mark);
     if (body.sql == Body::Sql::function) step.query<std::optional<std::string>>("SELECT add_mark($1)", mark);
     if (body.sql == Body::Sql::returning &&

@@ -1,8 +1,5 @@
 #include "support/patterns/mix_store.hpp"
 
-#include "core/random.hpp"
-#include "ports/step_sql.hpp"
-
 #include <algorithm>
 #include <limits>
 
@@ -35,27 +32,13 @@ class RecordingTransaction final : public Transaction, private HistoryStore {
   Calls& calls() override { return inner_->calls(); }
   HistoryStore* history() override { return this; }
   std::vector<SqlRow> sql(std::string_view text, Parameters values) override { return inner_->sql(text, values); }
-  std::vector<SqlRow> step_sql(std::string_view text, Parameters values) override {
-    return inner_->step_sql(text, values);
-  }
-  void end_step_sql() override { inner_->end_step_sql(); }
+  StepSql& step_sql() override { return inner_->step_sql(); }
   void savepoint() override { inner_->savepoint(); }
   void roll_back_to_savepoint() override { inner_->roll_back_to_savepoint(); }
 
-  DeferredFaults send_deferred(std::span<const DeferredStatement* const> statements) override {
-    DeferredFaults faults;
-    for (std::size_t i = 0; i < statements.size(); ++i) try {
-        if (sql(statements[i]->text, statements[i]->parameters) != statements[i]->rows) faults.changed.push_back(i);
-        std::ranges::copy(statements[i]->parameters, std::back_inserter(added_.deferred_values));
-      } catch (const Error&) {
-        return {.changed = {}, .failed = i, .is_about_data = true};
-      }
-    return faults;
-  }
   std::vector<Outbox::Entry> commit() override {
     auto entries = inner_->commit();
     std::ranges::move(added_.step_records, std::back_inserter(committed_.step_records));
-    std::ranges::move(added_.deferred_values, std::back_inserter(committed_.deferred_values));
     return entries;
   }
 
@@ -95,18 +78,12 @@ class RecordingTransaction final : public Transaction, private HistoryStore {
 
 }  // namespace
 
-RecordingStore::RecordingStore(memory::MemoryStore& inner, Store& database) : inner_(inner), database_(database) {
+RecordingStore::RecordingStore(memory::MemoryStore& inner, Store& database) : inner_(inner) {
   inner.use_tables_of(database);
 }
 
 std::unique_ptr<Transaction> RecordingStore::begin() {
   return std::make_unique<RecordingTransaction>(inner_.begin(), committed_);
-}
-
-SqlEffects RecordingStore::inspect(std::string_view statement, bool) {
-  // The database's cache goes by real time, so it must affect neither the answer nor the run's random numbers.
-  const SeededRandom aside(0);
-  return database_.inspect(statement, true);
 }
 
 }  // namespace patterns

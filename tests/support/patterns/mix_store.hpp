@@ -5,14 +5,13 @@
 
 namespace patterns {
 
-/// Adds to a store in memory what the one on PostgreSQL has besides: step records, and deferred plain statements. The
-/// steps' own SQL runs in `database`. Both arguments outlive it. Used by one thread.
+/// Adds to a store in memory what the one on PostgreSQL has besides: step records. The steps' own SQL runs in
+/// `database`. Both arguments outlive it. Used by one thread.
 class RecordingStore final : public quadrille::Store {
  public:
   RecordingStore(quadrille::memory::MemoryStore& inner, quadrille::Store& database);
 
   std::unique_ptr<quadrille::Transaction> begin() override;
-  quadrille::SqlEffects inspect(std::string_view statement, bool may_connect) override;
   quadrille::TimePoint now() override { return inner_.now(); }
   quadrille::CallRecord start_call(const quadrille::CallStart& start) override { return inner_.start_call(start); }
   void ring() override { inner_.ring(); }
@@ -22,13 +21,11 @@ class RecordingStore final : public quadrille::Store {
   /// What has been committed, oldest first.
   struct Committed {
     std::vector<quadrille::HistoryStore::Record> step_records;
-    std::vector<std::string> deferred_values;  ///< the parameters of the deferred statements
   };
   [[nodiscard]] const Committed& committed() const { return committed_; }
 
  private:
   quadrille::memory::MemoryStore& inner_;
-  quadrille::Store& database_;
   Committed committed_;
 };
 

@@ -38,10 +38,6 @@ class ConcurrentWork : public Stall {
   std::atomic<bool> is_released_ = false;
 };
 
-TEST_F(ConcurrentWork, ADeferredWriteLosesNoUpdate) {
-  expect_both_updates("UPDATE orders SET cents = $1 WHERE id = 1");
-}
-
 TEST_F(ConcurrentWork, AWriteInAnOwnTransactionLosesNoUpdate) {
   expect_both_updates("UPDATE orders SET cents = $1 WHERE id = 1 RETURNING account");
 }

@@ -31,7 +31,7 @@ TEST_F(LockingClause, BeforeACallLeavesLaterReadsProtected) {
     return step.query("INSERT INTO bookings VALUES ($1)", count).empty();
   });
   EXPECT_EQ(sql("kiosk", "SELECT count(DISTINCT room) FROM bookings"), sales);
-  EXPECT_EQ(counted("step_reruns_total", "rows_changed"), 0) << "a second run would give up the lock";
+  EXPECT_EQ(sql("kiosk", "SELECT max(attempt) FROM quadrille.events"), 1);
 }
 
 TEST_F(LockingClause, OfSomeRowsLeavesTheOthersProtected) {
@@ -48,20 +48,6 @@ TEST_F(LockingClause, OfSomeRowsLeavesTheOthersProtected) {
 
 class SecondCall : public ScriptedSales, public ::testing::WithParamInterface<bool> {};
 INSTANTIATE_TEST_SUITE_P(ForUpdate, SecondCall, ::testing::Bool());
-
-TEST_P(SecondCall, HoldsNoTurnOfATable) {
-  std::atomic<int> calls = 0;
-  const std::string lock = GetParam() ? " FOR UPDATE" : "";
-  sell([&](Step& step, int sale) {
-    if (!step.query("SELECT FROM sales WHERE id = $1" + lock, sale).empty()) return false;
-    step.call("tax", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
-    step.query("INSERT INTO sales VALUES ($1) ON CONFLICT (id) DO UPDATE SET id = excluded.id", sale);
-    return step.call("charge", [&](const auto&) { return ++calls > 1 || eventually([&] { return calls > 1; }); },
-                     {.keeps_keys = std::chrono::hours(6)});
-  });
-  EXPECT_EQ(events("kiosk", "Charged"), sales);
-  EXPECT_EQ(sql("kiosk", "SELECT max(attempt) FROM quadrille.events"), 1) << "an idle transaction has timed out";
-}
 
 TEST_P(SecondCall, LeavesOverlappingRangesProtected) {
   create("CREATE TABLE nights (day int)");

@@ -1,4 +1,4 @@
-// Steps whose SQL needs a transaction of its own, and steps that run again.
+// The commit of a step's own transaction, and steps that run again.
 #include "postgres/postgres_store.hpp"
 #include "system/patterns/scripted_sales.hpp"
 
@@ -7,17 +7,15 @@ namespace {
 
 using OwnTransaction = ScriptedSales;
 
-TEST_F(OwnTransaction, IsCountedAndRunsTheStepOnce) {
+TEST_F(OwnTransaction, RunsTheStepOnce) {
   supply("kiosk", "('pens', 1000)");
   std::atomic<int> runs = 0;
   sell([&](Step& step, int sale) {
     ++runs;
     return step.query<int>("INSERT INTO sales VALUES ($1) RETURNING id", sale).size() == 1 && step.take("pens", 1);
   });
-  EXPECT_GE(counted("step_own_transactions_total", "returning"), sales);
   EXPECT_EQ(counted("step_reruns_total"), runs - sales);
-  EXPECT_EQ(counted("step_reruns_total"),
-            counted("step_reruns_total", "busy") + counted("step_reruns_total", "loan_ended"));
+  EXPECT_EQ(counted("step_reruns_total"), counted("step_reruns_total", "busy"));
   EXPECT_EQ(total("kiosk", "pens"), 1000 - sales);
 }
 
@@ -91,11 +89,12 @@ TEST_F(OwnTransaction, DiscardedRunLeavesNoLineInTheLog) {
   ::testing::internal::CaptureStderr();
   sell([](Step& step, int sale) {
     try {
-      step.query("INSERT INTO sales VALUES ($1)", sale);
+      step.query("INSERT INTO sales VALUES ($1) /* " + std::to_string(sale) + " */", sale);
       step.log().info("sold <", sale, ">");
     } catch (const SqlError&) {
       step.log().info("refused <", sale, ">");
     }
+    step.query("TABLE tally");
     return true;
   });
   const auto log = ::testing::internal::GetCapturedStderr();
@@ -104,35 +103,21 @@ TEST_F(OwnTransaction, DiscardedRunLeavesNoLineInTheLog) {
     EXPECT_NE(log.find((sale % 2 == 0 ? "sold" : "refused") + mark), std::string::npos) << sale;
     EXPECT_EQ(log.find(mark), log.rfind(mark)) << sale;
   }
-  EXPECT_GT(counted("step_reruns_total", "wrong_prediction"), 0);
+  EXPECT_GT(counted("step_reruns_total", "isolation"), 0);
 }
 
-TEST_F(OwnTransaction, SoldOutSalesUndoTheirWritesWithoutOne) {
-  create("CREATE TABLE shelf AS SELECT 0 AS item, 1000 AS n UNION SELECT 1, 0");
-  sell([](Step& step, int sale) {
-    step.query("INSERT INTO sales VALUES ($1)", sale);
-    if (!step.query("UPDATE shelf SET n = n - 1 WHERE item = $1 AND n > 0 RETURNING 1", sale % 2).empty()) return true;
-    step.undo_sql();
-    return false;
-  });
-  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales WHERE id % 2 = 0"), sales / 2);
-  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales"), sales / 2);
-  EXPECT_EQ(sql("kiosk", "SELECT sum(n) FROM shelf"), 1000 - sales / 2);
-  EXPECT_LE(counted("step_own_transactions_total", "other_statement"), 0);
-}
-
-/// The slow queries end only when all other sales have committed, so any wait for them fails the test.
-TEST_F(OwnTransaction, SlowQueryDelaysNoStepOnOtherRows) {
-  create(R"(CREATE TABLE wallets AS SELECT id, 0 AS n FROM generate_series(0, 99) AS id;
-    CREATE FUNCTION others_are_done() RETURNS bool LANGUAGE sql AS 'SELECT count(*) >= 78 FROM sales';
-    CREATE FUNCTION slowly() RETURNS int STABLE LANGUAGE plpgsql AS $$
-      BEGIN WHILE NOT others_are_done() LOOP PERFORM pg_sleep(0.02); END LOOP; RETURN 1; END $$)");
-  sell([](Step& step, int sale) {
+/// Two steps stay in their transactions until all other sales have committed, so any wait for them fails the test.
+TEST_F(OwnTransaction, SlowStepStopsNoStepOnOtherRows) {
+  create("CREATE TABLE wallets AS SELECT id, 0 AS n FROM generate_series(0, 99) AS id");
+  sell([&](Step& step, int sale) {
     const auto [before] = step.query<int>("SELECT n FROM wallets WHERE id = $1", sale).at(0);
-    step.query("UPDATE wallets SET n = $2 WHERE id = $1", sale, before + 1);
-    if (sale == 10 || sale == 11) step.query("SELECT slowly() FROM tally");
-    return step.query("INSERT INTO sales VALUES ($1)", sale).empty();
+    step.execute("UPDATE wallets SET n = $2 WHERE id = $1", sale, before + 1);
+    step.execute("INSERT INTO sales VALUES ($1)", sale);
+    if (sale != 10 && sale != 11) return true;
+    pqxx::connection other(system_->owner_url("kiosk"));
+    return eventually([&] { return pqxx::nontransaction(other).exec("TABLE sales").size() >= sales - 2; });
   });
+  EXPECT_EQ(events("kiosk", "Charged"), sales);
   EXPECT_EQ(sql("kiosk", "SELECT sum(n) FROM wallets"), sales);
   EXPECT_EQ(sql("kiosk", "SELECT max(attempt) FROM quadrille.events"), 1);
 }

@@ -2,7 +2,6 @@
 #include "support/campaign.hpp"
 #include "system/patterns/scripted_sales.hpp"
 
-#include <mutex>
 #include <random>
 
 namespace patterns {
@@ -160,7 +159,7 @@ TEST_F(SharedRows, SortedLocksWithMissingRowsDoNotDeadlock) {
   EXPECT_EQ(sql("kiosk", "SELECT deadlocks FROM pg_stat_database WHERE datname = current_database()"), 0);
 }
 
-TEST_F(SharedRows, ATurnAndARowInEitherOrderDoNotDeadlock) {
+TEST_F(SharedRows, ACountAndARowInEitherOrderDoNotDeadlock) {
   create(wallet_schema);
   sell([](Step& step, int sale) {
     step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
@@ -175,7 +174,7 @@ TEST_F(SharedRows, ATurnAndARowInEitherOrderDoNotDeadlock) {
   EXPECT_EQ(sql("kiosk", "SELECT deadlocks FROM pg_stat_database WHERE datname = current_database()"), 0);
 }
 
-TEST_F(SharedRows, ATurnAndARowThatTheGuardHasLockedDoNotDeadlock) {
+TEST_F(SharedRows, ACountAndAQueryOfARowInEitherOrderDoNotDeadlock) {
   create(wallet_schema);
   sell([](Step& step, int sale) {
     step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
@@ -192,28 +191,6 @@ TEST_F(SharedRows, ATurnAndARowThatTheGuardHasLockedDoNotDeadlock) {
   EXPECT_EQ(sql("kiosk", "SELECT deadlocks FROM pg_stat_database WHERE datname = current_database()"), 0);
 }
 
-TEST_F(SharedRows, TheHolderOfATurnGivesWayToARunThatHasLockedBeforeItsCall) {
-  create(wallet_schema);
-  std::mutex mutex;
-  std::array<std::set<std::string>, 2> timeouts;
-  sell([&](Step& step, int sale) {
-    if (sale >= 12) return true;
-    const bool locks_first = sale % 2 == 0;
-    if (locks_first) step.query("SELECT cents FROM wallets WHERE account = 0 FOR UPDATE");
-    step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
-    const auto count = std::get<0>(step.query<int>("SELECT count(*) FROM numbers").at(0));
-    step.query("INSERT INTO numbers VALUES ($1) RETURNING n", count);
-    const auto rows = step.query<std::string>(
-        "UPDATE wallets SET cents = cents + 1 WHERE account = 0 RETURNING current_setting('lock_timeout')");
-    const std::scoped_lock lock(mutex);
-    timeouts.at(sale % 2).insert(std::get<0>(rows.at(0)));
-    return true;
-  });
-  EXPECT_EQ(sql("kiosk", "SELECT sum(cents) FROM wallets"), 12);
-  EXPECT_EQ(timeouts[0], std::set<std::string>{"1600ms"}) << "a second run might make another call";
-  EXPECT_EQ(timeouts[1], std::set<std::string>{"100ms"}) << "it gives up before PostgreSQL looks for a deadlock";
-}
-
 TEST_F(SharedRows, RunThatHasWrittenLocksAMissingRowBeforeItsCall) {
   create(wallet_schema);
   sell([](Step& step, int sale) {
@@ -224,16 +201,15 @@ TEST_F(SharedRows, RunThatHasWrittenLocksAMissingRowBeforeItsCall) {
     return step.query(wallet_writes[0], 10 + sale / 8, rows.empty() ? 1 : std::get<0>(rows[0]) + 1).empty();
   });
   EXPECT_EQ(sql("kiosk", "SELECT sum(cents) FROM wallets"), sales);
-  EXPECT_EQ(counted("step_reruns_total", "rows_changed"), 0);
 }
 
-TEST_F(SharedRows, RowsThatAStepHasLockedNeedNoTurn) {
+TEST_F(SharedRows, EachStepClaimsAnotherRow) {
   sql("kiosk", "INSERT INTO sales SELECT generate_series(1, 100)");
   sell([](Step& step, int sale) {
     const auto* claim = sale % 2 == 0 ? "SELECT id FROM sales LIMIT 1 FOR UPDATE"
                                       : "WITH free AS (SELECT id FROM sales LIMIT 1 FOR UPDATE SKIP LOCKED) TABLE free";
     step.query("DELETE FROM sales WHERE id = $1", std::get<0>(step.query<int>(claim).at(0)));
-    return step.query("SELECT FROM pg_locks WHERE pid = pg_backend_pid() AND locktype = 'advisory'").empty();
+    return true;
   });
   EXPECT_EQ(events("kiosk", "Charged"), sales);
   EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales"), 100 - sales);
@@ -259,8 +235,8 @@ TEST_F(SharedRows, RoleThatMayOnlyDeleteTakesEachRowOnce) {
   EXPECT_EQ(events("kiosk", "Charged"), 50);
 }
 
-/// A second run would find the tally used up, and leave the charge without its reversal.
-TEST_F(SharedRows, AdjustmentAfterACallDoesNotRunTheStepAgain) {
+/// The run after the call may find the tally used up, and then leaves its charge out.
+TEST_F(SharedRows, ChargeThatTheNextRunLeavesOutIsListed) {
   std::atomic<int> charges = 0;
   sell([&](Step& step, int) {
     if (step.query("SELECT FROM tally WHERE n < 20").empty()) return false;
@@ -269,8 +245,8 @@ TEST_F(SharedRows, AdjustmentAfterACallDoesNotRunTheStepAgain) {
     step.call("reverse", [&](const auto&) { --charges; }, {.keeps_keys = std::chrono::hours(6)});
     return false;
   });
-  EXPECT_EQ(charges, 20);
-  EXPECT_EQ(counted("step_reruns_total", "rows_changed"), 0);
+  EXPECT_EQ(events("kiosk", "Charged"), 20);
+  EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM quadrille.calls WHERE stage = 2"), charges - 20) << "the abandoned ones";
 }
 
 TEST_F(SharedRows, StatementThatReadsAndWritesIsSentOnceAndLosesNoUpdate) {
@@ -286,8 +262,7 @@ TEST_F(SharedRows, StatementThatReadsAndWritesIsSentOnceAndLosesNoUpdate) {
   EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM sales"), sales);
 }
 
-/// A call may carry an id or a time that a second run would not repeat.
-TEST_F(SharedRows, OwnWritesAndTheTimeDoNotRunAStepAgainAfterItsCall) {
+TEST_F(SharedRows, OwnWritesAndTheTimeBeforeACallStopNoStep) {
   create(
       "CREATE TABLE payments (id serial, sale int, state text); CREATE VIEW aged AS SELECT n, now() FROM tally; "
       "GRANT USAGE ON payments_id_seq TO PUBLIC");
@@ -303,10 +278,9 @@ TEST_F(SharedRows, OwnWritesAndTheTimeDoNotRunAStepAgainAfterItsCall) {
     return step.query("UPDATE payments SET state = 'paid' WHERE sale = $1", sale).empty();
   });
   EXPECT_EQ(sql("kiosk", "SELECT count(*) FROM payments WHERE state = 'paid'"), sales / 2);
-  EXPECT_EQ(counted("step_reruns_total", "rows_changed"), 0);
 }
 
-TEST_F(SharedRows, RunThatHasCalledWithADrawnIdLocksAtOnce) {
+TEST_F(SharedRows, RunThatHasCalledWithADrawnIdLosesNoUpdate) {
   create("CREATE TABLE payments (id serial); GRANT USAGE ON payments_id_seq TO PUBLIC");
   sell([](Step& step, int sale) {
     step.query("INSERT INTO payments DEFAULT VALUES RETURNING id");
@@ -317,7 +291,6 @@ TEST_F(SharedRows, RunThatHasCalledWithADrawnIdLocksAtOnce) {
     return step.query("UPDATE tally SET n = $1", before + 1).empty();
   });
   EXPECT_EQ(sql("kiosk", "TABLE tally"), sales);
-  EXPECT_EQ(counted("step_reruns_total", "rows_changed"), 0);
 }
 
 TEST_F(SharedRows, RunThatHasCalledIsNotRepeatedForARowThatItHasLocked) {
@@ -332,7 +305,6 @@ TEST_F(SharedRows, RunThatHasCalledIsNotRepeatedForARowThatItHasLocked) {
     return true;
   });
   EXPECT_EQ(sql("kiosk", "SELECT sum(cents) FROM wallets"), 2 * sales);
-  EXPECT_EQ(counted("step_reruns_total", "rows_changed"), 0);
 }
 
 TEST_F(SharedRows, RollbackOfTheQueryLosesNoUpdate) {
@@ -346,7 +318,7 @@ TEST_F(SharedRows, RollbackOfTheQueryLosesNoUpdate) {
   EXPECT_EQ(sql("kiosk", "TABLE tally"), sales);
 }
 
-TEST_F(SharedRows, NoLockOnATableSpansACall) {
+TEST_F(SharedRows, AHangingCallHoldsUpOtherRunsOnlyForAWhile) {
   std::atomic<int> calls = 0;
   sell([&](Step& step, int sale) {
     if (!step.query("SELECT FROM sales WHERE id = $1", sale).empty()) return false;

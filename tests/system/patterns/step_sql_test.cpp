@@ -45,7 +45,7 @@ class SqlOfSteps : public PatternSystem {
     transaction_ = store_of_kiosk_->begin();
   }
   std::string in_step(const std::string& statement) {
-    const auto rows = transaction_->step_sql(statement, {});
+    const auto rows = transaction_->step_sql().query(statement, {}, {});
     return rows.empty() ? "" : rows.front().front().value_or("");
   }
   std::string rows_of(const std::string& table) {
@@ -147,7 +147,7 @@ TEST_F(SqlOfSteps, LeavesNothingForTheNextStep) {
         "DECLARE c CURSOR WITH HOLD FOR SELECT 1", "SELECT pg_advisory_lock(7)"}) {
     in_step(statement);
     EXPECT_NE(in_step(state), before) << statement;
-    transaction_->end_step_sql();
+    transaction_->step_sql().end();
     EXPECT_EQ(in_step(state), before) << statement;
   }
 }
@@ -185,7 +185,7 @@ TEST_F(SqlOfSteps, CannotEndItsTransactionOrHideItsFailure) {
   EXPECT_EQ(in_step("SELECT string_agg(code, '') FROM coupons"), "a");
   EXPECT_EQ(rows_of("coupons"), "0");
   EXPECT_THROW(in_step("SELECT FROM missing"), Error);
-  EXPECT_THAT([&] { transaction_->end_step_sql(); }, ThrowsMessage<Error>(HasSubstr("missing")));
+  EXPECT_THAT([&] { transaction_->step_sql().end(); }, ThrowsMessage<Error>(HasSubstr("missing")));
 }
 
 TEST_F(SqlOfSteps, CommitsNoHalfOfABlockAndIgnoresNoMode) {
@@ -198,7 +198,7 @@ TEST_F(SqlOfSteps, CommitsNoHalfOfABlockAndIgnoresNoMode) {
   EXPECT_THROW(in_step("SELECT 1 / 0"), SqlError);
   EXPECT_THAT([&] { in_step("RELEASE a"); }, ThrowsMessage<Error>(HasSubstr("send ROLLBACK")));
   in_step("ROLLBACK TO a");
-  EXPECT_NO_THROW(transaction_->end_step_sql());
+  EXPECT_NO_THROW(transaction_->step_sql().end());
   EXPECT_THAT([&] { in_step("BEGIN ISOLATION LEVEL SERIALIZABLE"); }, ThrowsMessage<Error>(HasSubstr("ISOLATION")));
 }
 

@@ -6,7 +6,7 @@ quadrille_tests(runtime_tests IN runtime_test
   DEPS quadrille::asking quadrille::memory quadrille::runtime quadrille::shop_order quadrille::shop_payment
        CLI11::CLI11 QuadrilleDep::httplib nlohmann_json::nlohmann_json)
 quadrille_tests(engine_bench_tests IN runtime_test
-  SOURCES backlog_test.cpp crashes_test.cpp external_events_test.cpp inbox_test.cpp read_guard_test.cpp rejected_events_test.cpp
+  SOURCES backlog_test.cpp crashes_test.cpp external_events_test.cpp inbox_test.cpp rejected_events_test.cpp
           reruns_test.cpp step_session_test.cpp step_spans_test.cpp submit_test.cpp watchdog_test.cpp
           call_states_test.cpp dispatch_rounds_test.cpp join_test.cpp saga_facts_test.cpp waiting_room_test.cpp
   DEPS patterns_contract quadrille::memory quadrille::runtime spdlog::spdlog)

@@ -3,7 +3,7 @@
 #include "runtime/calls/call_journal.hpp"
 #include "runtime/commands/submitted_calls.hpp"
 #include "runtime/control/call_settlement.hpp"
-#include "runtime/engine/lost_calls.hpp"
+#include "runtime/engine/commit/lost_calls.hpp"
 #include "runtime/exports/exports.hpp"
 #include "unit/runtime/engine_bench.hpp"
 #include "unit/runtime/transcript.hpp"

@@ -1,5 +1,5 @@
 // How an instance counts the ends of processes against jobs and upcasters.
-#include "runtime/engine/crash_notes.hpp"
+#include "runtime/engine/crashes/crash_notes.hpp"
 #include "runtime/timers/timer_job.hpp"
 #include "unit/runtime/engine_bench.hpp"
 

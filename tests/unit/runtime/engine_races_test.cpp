@@ -1,5 +1,5 @@
-#include "runtime/engine/key_guard.hpp"
-#include "runtime/engine/optimistic_commit.hpp"
+#include "runtime/engine/commit/key_guard.hpp"
+#include "runtime/engine/commit/optimistic_commit.hpp"
 #include "runtime/pending/pending_job.hpp"
 #include "runtime/timers/timer_job.hpp"
 #include "unit/runtime/race_bench.hpp"

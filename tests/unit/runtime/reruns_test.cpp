@@ -5,14 +5,14 @@
 namespace quadrille::scripted {
 namespace {
 
-using ::testing::StartsWith;
+using ::testing::HasSubstr;
 
 class Reruns : public EngineBench {
  protected:
   /// A job whose first run has deferred these changes.
-  static Job decided(const std::string& key, decltype(runtime::Deferred::changes) changes) {
+  static Job decided(const std::string& key, std::vector<runtime::ResourceUse> changes) {
     auto one = job(key);
-    one->result.set_decision({.deferred = {.changes = std::move(changes)}});
+    one->result.set_decision({.deferred = {.resources = std::move(changes)}});
     return one;
   }
   static runtime::ResourceUse adding(const std::string& resource) {
@@ -24,54 +24,67 @@ class Reruns : public EngineBench {
     });
   }
   /// The first run of Charge makes two calls, and a rival then changes the row that it has read. `rest` ends each run.
-  std::shared_ptr<runtime::DeliveryJob> charge_with_changed_row(const std::string& sale, bool calls_again,
-                                                                const std::function<bool(Step&, bool is_first)>& rest) {
+  void charge_with_changed_row(const std::string& sale, bool calls_again,
+                               const std::function<bool(Step&, bool is_first)>& rest) {
     store_.script = {};
     kiosk_.on_charge = [&](Step& step) {
       const auto cents = step.sql(lookup, Texts{"ada"}).at(0).at(0).value_or("");
+      step.execute(update, "ada");
       step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
       if (cents == "5" || calls_again)
         step.call("tax on " + cents, [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
-      store_.change();
-      step.sql(update, Texts{"ada"});
+      if (cents == "5") fail_next_commit([] { throw Conflict("a rival has won"); });
+      store_.script.rows = {{"9"}};
       return rest(step, cents == "5");
     };
-    auto message = delivery(opened(sale));
-    run({message});
-    return message;
+    run({delivery(opened(sale))});
   }
 };
 
-TEST_F(Reruns, RowsThatKeepChangingFailTheAttempt) {
-  settings_.tuning.free_changed_reads = 2;
-  kiosk_.on_charge = [this](Step& step) {
-    const auto column = "c" + std::to_string(kiosk_.charged.size());
-    step.sql("SELECT sum(" + column + ") FROM funds", {});
-    store_.script.rows = {{column}};
-    return step.sql(update, {}).empty();
+TEST_F(Reruns, ConflictsAreNoFailedAttempts) {
+  int conflicts = 0;
+  store_.script.on = [&](const std::string& word) {
+    if (word != "update" || ++conflicts > 100) return;
+    if (conflicts % 2 == 0) throw Conflict("at a statement");
+    fail_next_commit([] { throw Conflict("at the commit"); });
   };
+  kiosk_.on_charge = [](Step& step) { return step.query(update).empty(); };
   run({delivery(opened("a"))});
-  EXPECT_EQ(kiosk_.charged.size(), 3U);
-  EXPECT_EQ(pending("a@1").reason,
-            "the rows that the step reads and then writes keep changing; add FOR UPDATE to its query");
-  EXPECT_EQ(metric("reason=\"rows_changed\""), 2);
+  EXPECT_EQ(recorded(), Texts{"Charged"});
+  EXPECT_GE(metric("reason=\"conflict\""), 50);
 }
 
-TEST_F(Reruns, LaterJobsLockEarlyForSomeRunsAfterARowHasChanged) {
-  settings_.tuning.runs_with_early_locks = 2;
-  kiosk_.on_charge = [this](Step& step) {
-    step.sql(lookup, {});
-    store_.change();
-    return step.sql("UPDATE funds SET cents = 6 RETURNING cents", {}).size() == 1;
+TEST_F(Reruns, ARunAfterACallAsksNoProviderAgain) {
+  Texts asked;
+  const std::string long_answer(100'000, 'x');
+  kiosk_.on_charge = [&](Step& step) {
+    step.query(lookup);
+    EXPECT_EQ(step.read("rate", [&] { return asked.emplace_back("rate"); }), "rate");
+    step.query(lookup);
+    EXPECT_EQ(step.call("report", [&](const auto&) { return asked.emplace_back("report"), long_answer; }), long_answer);
+    try {
+      step.call("charge", [&](const auto&) { throw Error(Disposition::park, asked.emplace_back("charge")); });
+    } catch (const Error& error) {
+      step.execute(update, error.what());
+    }
+    return true;
   };
-  Texts traces;
-  for (const auto* sale : {"a", "b", "c"}) {
-    run({delivery(opened(sale))});
-    traces.push_back(store_.take_trace());
-  }
-  EXPECT_EQ(traces, (Texts{"alone lock lock select update! end", "lock select update! end", "alone lock update end"}));
-  EXPECT_EQ(logged("step Charge uses a transaction of its own, which is slower than a shared one: write_after_query"),
-            1);
+  run({delivery(opened("a"))});
+  EXPECT_EQ(recorded(), Texts{"Charged"});
+  EXPECT_EQ(asked, (Texts{"rate", "report", "charge"}));
+  EXPECT_EQ(metric("reason=\"read_before_call\""), 2);
+  EXPECT_EQ(runtime::unknown_calls(*memory_.begin(), clock_.now() + 1h, 9).size(), 0U);
+}
+
+TEST_F(Reruns, AStatementWithinTheFunctionOfACallStillCommits) {
+  kiosk_.on_charge = [&](Step& step) {
+    step.query(lookup);
+    step.call("charge", [&](const auto&) { step.execute(update); }, {.keeps_keys = std::chrono::hours(6)});
+    return true;
+  };
+  run({delivery(opened("a"))});
+  EXPECT_EQ(recorded(), Texts{"Charged"});
+  EXPECT_THAT(store_.take_trace(), ::testing::EndsWith("select update end"));
 }
 
 TEST_F(Reruns, ALockTimeoutRepeatsTheRunEvenIfTheStepCatchesIt) {
@@ -81,7 +94,7 @@ TEST_F(Reruns, ALockTimeoutRepeatsTheRunEvenIfTheStepCatchesIt) {
   };
   kiosk_.on_charge = [](Step& step) {
     try {
-      step.sql(sum, {});
+      step.sql(lookup, {});
       step.sql(update, {});
     } catch (const Error&) {
       return false;
@@ -94,30 +107,15 @@ TEST_F(Reruns, ALockTimeoutRepeatsTheRunEvenIfTheStepCatchesIt) {
   EXPECT_EQ(logged("step Charge has waited too long for a lock or a connection, and runs again: the row is locked"), 1);
   store_.take_trace();
   pass(1ms);
-  EXPECT_THAT(store_.take_trace(), StartsWith("await-update turn turn targets"));
+  EXPECT_THAT(store_.take_trace(), HasSubstr("select update"));
   pass(200ms);
   EXPECT_EQ(pending("a@1").reason, "the row is locked");
   EXPECT_EQ(pending("a@1").attempts, 1U);
   EXPECT_EQ(recorded(), Texts());
 }
 
-TEST_F(Reruns, AStepThatComesToACallWithTheTurnOfATableRunsAgainWithANarrowOne) {
-  kiosk_.on_charge = [](Step& step) {
-    step.sql(lookup, {});
-    step.sql(insert, {});
-    return step.call("charge", [](const auto&) { return true; }, {.keeps_keys = std::chrono::hours(6)});
-  };
-  run({delivery(opened("a"))});
-  EXPECT_EQ(store_.take_trace(), "alone narrow select insert! end");
-  EXPECT_EQ(recorded(), Texts{"Charged"});
-}
-
-TEST_F(Reruns, AfterAChangedRowACallMayBeLeftOutButNeitherChangedNorReversed) {
-  const auto left_out = charge_with_changed_row("a", false, [](Step& step, bool) {
-    return step.call("receipt", [](const auto&) { return true; }, {.keeps_keys = std::chrono::hours(6)});
-  });
-  EXPECT_EQ(left_out->calls.discarded.value_or(runtime::DiscardedRuns()).next_requests,
-            std::set<std::string>{"receipt"});
+TEST_F(Reruns, AfterAConflictACallMayBeLeftOutButNeitherChangedNorReversed) {
+  charge_with_changed_row("a", false, [](Step&, bool) { return true; });
   EXPECT_EQ(recorded(), Texts{"Charged"});
   const auto listed = runtime::unknown_calls(*memory_.begin(), clock_.now(), 9);
   ASSERT_EQ(listed.size(), 1U);
@@ -125,33 +123,10 @@ TEST_F(Reruns, AfterAChangedRowACallMayBeLeftOutButNeitherChangedNorReversed) {
 
   charge_with_changed_row("b", true, [](Step&, bool) { return true; });
   charge_with_changed_row("c", false, [](Step&, bool is_first) { return !is_first; });
-  charge_with_changed_row("d", false, [](Step&, bool is_first) {
-    if (is_first) throw std::runtime_error("the charge is reversed");
-    return true;
-  });
-  for (const auto* id : {"b@1", "c@1", "d@1"}) {
+  for (const auto* id : {"b@1", "c@1"}) {
     EXPECT_EQ(pending(id).state, Waiting::parked) << id;
-    EXPECT_THAT(pending(id).reason, StartsWith("rows that the step had read have changed, so it ran again")) << id;
+    EXPECT_THAT(pending(id).reason, HasSubstr("the step has run again after its call")) << id;
   }
-}
-
-TEST_F(Reruns, AFailedStatementRepeatsItsJobAndUnlessItsDataIsAtFaultAllOnItsTable) {
-  const auto runs_after = [this](const DeferredFaults& faults) {
-    const DeferredStatement funds{.write = {"funds"}};
-    const std::vector jobs{decided("a", {funds, funds}), decided("b", {funds}),
-                           decided("c", {DeferredStatement{.write = {"notes"}, .repeats_query = true}})};
-    store_.script.faults = faults;
-    run({jobs.begin(), jobs.end()});
-    std::string runs;
-    for (const auto& one : jobs)
-      runs += one->runs == 0 ? '-' : one->retries.mode() == runtime::Mode::direct ? 'D' : 'A';
-    return runs + " " + store_.take_trace();
-  };
-  EXPECT_EQ(runs_after({}), "--- batch:4");
-  EXPECT_EQ(runs_after({.failed = 2, .is_about_data = true}), "-D- batch:4 batch:3");
-  EXPECT_EQ(runs_after({.failed = 2}), "DD- batch:4 batch:1");
-  EXPECT_EQ(runs_after({.changed = {2, 3}}), "-DA batch:4 batch:2");
-  EXPECT_EQ(runs_after({.failed = 3}), "--D batch:4 batch:3");
 }
 
 TEST_F(Reruns, ALockedResourceRepeatsOnlyItsUsers) {
@@ -188,7 +163,7 @@ TEST_F(Reruns, AStaleBalanceCountsOnlyAgainstJobsThatHaveDeferredSomething) {
 TEST_F(Reruns, AFailedWriteIsTheFaultOfItsJobUnlessThatReliesOnPredictions) {
   const runtime::Deferred failing{.writes = {[](Transaction&) { throw Error(Disposition::park, "taken"); }}};
   auto predicting = failing;
-  predicting.changes = {adding("pens")};
+  predicting.resources = {adding("pens")};
   const auto blamed = job("a");
   const auto repeated = job("b");
   blamed->result.set_decision({.deferred = failing});

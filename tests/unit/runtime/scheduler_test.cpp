@@ -1,9 +1,9 @@
-#include "runtime/engine/scheduler.hpp"
+#include "runtime/engine/scheduling/scheduler.hpp"
 
 #include "runtime/common/batch_pace.hpp"
 #include "runtime/config/step_limit_text.hpp"
-#include "runtime/engine/commit_invariants.hpp"
-#include "runtime/engine/key_guard.hpp"
+#include "runtime/engine/commit/commit_invariants.hpp"
+#include "runtime/engine/commit/key_guard.hpp"
 #include "runtime/engine/step_run.hpp"
 #include "testing/virtual_clock.hpp"
 

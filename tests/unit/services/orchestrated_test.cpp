@@ -242,6 +242,7 @@ class MortalStore final : public quadrille::Store {
     quadrille::SagaRecords& sagas() override { return inner_->sagas(); }
     quadrille::Calls& calls() override { return inner_->calls(); }
     quadrille::AuditTrail& audit() override { return inner_->audit(); }
+    quadrille::StepSql& step_sql() override { return inner_->step_sql(); }
     std::vector<quadrille::SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
       return inner_->sql(statement, parameters);
     }

@@ -30,7 +30,6 @@ Stage::Stage(SimulatedSystem& system, Flaw flaw, std::uint64_t seed)
     });
     if (member.database == nullptr) continue;
     actors().back()->store.use_tables_of(*member.database);
-    stores_.back()->defer_sql_like(*member.database);
   }
   broker().on_moment([this](memory::MemoryBroker::Moment moment) {
     reached(static_cast<Moment>(static_cast<std::size_t>(moment) + 3));

@@ -20,12 +20,9 @@ quadrille::testing::World::Settings settings_of(std::uint64_t seed) {
   vary(tuning.trial_runs, {1, 3});
   vary(tuning.quick, {std::chrono::milliseconds(0)});  // no run is quick
   vary(tuning.slow_by_chance, {0, 1});
-  vary(tuning.max_assumed_rows, {0});
   vary(tuning.free_contentions, {0, 1});
   vary(tuning.commits_before_blame, {0, 1});
   vary(tuning.runs_under_attempt, {0, 1});
-  vary(tuning.runs_with_early_locks, {1});
-  vary(tuning.slow_statement, {std::chrono::milliseconds(0)});
   vary(tuning.max_held_log_lines, {0});
   settings.catches_up = seed % 2 == 1;
   if (seed % 4 == 3) tuning.backlog_after = {};

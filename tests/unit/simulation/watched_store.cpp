@@ -226,24 +226,7 @@ class WatchedTransaction final : public Transaction, public Pipeline {
   std::vector<SqlRow> sql(std::string_view statement, std::span<const std::string> parameters) override {
     return inner_->sql(statement, parameters);
   }
-  std::vector<SqlRow> step_sql(std::string_view statement, std::span<const std::string> parameters) override {
-    return inner_->step_sql(statement, parameters);
-  }
-  void end_step_sql() override { inner_->end_step_sql(); }
-  std::optional<std::vector<SqlRow>> query_alone(std::string_view statement,
-                                                 std::span<const std::string> parameters) override {
-    return sql(statement, parameters);
-  }
-  std::optional<std::vector<SqlRow>> try_step_sql(std::string_view statement,
-                                                  std::span<const std::string> parameters) override {
-    return sql(statement, parameters);
-  }
-  DeferredFaults send_deferred(std::span<const DeferredStatement* const> statements) override {
-    DeferredFaults faults;
-    for (std::size_t i = 0; i < statements.size(); ++i)
-      if (sql(statements[i]->text, statements[i]->parameters) != statements[i]->rows) faults.changed.push_back(i);
-    return faults;
-  }
+  StepSql& step_sql() override { return inner_->step_sql(); }
   void assume_locked(std::span<const std::string> keys,
                      const std::map<std::string, KeyLocks::Attempt>& attempts) override {
     const auto summary = [](const auto& entry) {
@@ -252,11 +235,6 @@ class WatchedTransaction final : public Transaction, public Pipeline {
     const auto found = key_locks_.lock(keys);
     is_wrong_ = !found.busy.empty() || !std::ranges::equal(found.attempts, attempts, {}, summary, summary);
   }
-  bool assume_sent(std::span<const DeferredStatement* const> statements) override {
-    is_wrong_ = !send_deferred(statements).changed.empty();
-    return true;
-  }
-  void assume_savepoint(std::string) override { throw std::logic_error("one thread lends no transaction"); }
   BatchStart start_batch(const BatchStart::Question& question) override {
     if (is_wrong_) throw WrongAssumption();
     return Transaction::start_batch(question);

@@ -1,6 +1,7 @@
 #pragma once
 
-#include "ports/step_sql.hpp"
+#include "ports/pipeline.hpp"
+#include "ports/store.hpp"
 #include "unit/simulation/flaw.hpp"
 #include "unit/simulation/ledger.hpp"
 
@@ -22,11 +23,6 @@ class WatchedStore final : public quadrille::Store {
 
   [[nodiscard]] std::unique_ptr<quadrille::Transaction> begin() override;
   [[nodiscard]] quadrille::TimePoint now() override { return inner_.now(); }
-  /// From now on, the statements that are plain in this database are deferred. The memory store alone defers none.
-  void defer_sql_like(quadrille::Store& database) { database_ = &database; }
-  [[nodiscard]] quadrille::SqlEffects inspect(std::string_view statement, bool may_connect) override {
-    return (database_ != nullptr ? *database_ : inner_).inspect(statement, may_connect);
-  }
   void ring() override { inner_.ring(); }
   bool await_ring(std::chrono::milliseconds longest) override { return inner_.await_ring(longest); }
   void maintain() override { inner_.maintain(); }
@@ -35,7 +31,6 @@ class WatchedStore final : public quadrille::Store {
   friend class WatchedTransaction;
 
   quadrille::Store& inner_;
-  quadrille::Store* database_ = nullptr;
   Ledger& ledger_;
   const History& history_;
   const Flaw flaw_;

@@ -10,14 +10,13 @@ namespace {
 /// BENCH_SQL names the form of the write. The default is a plain INSERT.
 void record(quadrille::Step& step, const std::string& id, const std::string& account, const std::string& value) {
   static const std::string form = std::getenv("BENCH_SQL") == nullptr ? "" : std::getenv("BENCH_SQL");
-  if (form != "locking" && form != "reading") {
-    const std::string ending = form == "returning" ? " RETURNING id" : "";
-    step.query("INSERT INTO public.records VALUES ($1, $2)" + ending, id, value);
-    return;
-  }
+  if (form == "returning")
+    return static_cast<void>(step.query("INSERT INTO public.records VALUES ($1, $2) RETURNING id", id, value));
+  if (form != "locking" && form != "reading")
+    return step.execute("INSERT INTO public.records VALUES ($1, $2)", id, value);
   const std::string lock = form == "locking" ? " FOR UPDATE" : "";
   const auto [orders] = step.query<int>("SELECT orders FROM public.accounts WHERE id = $1" + lock, account).at(0);
-  step.query("UPDATE public.accounts SET orders = $2 WHERE id = $1", account, orders + 1);
+  step.execute("UPDATE public.accounts SET orders = $2 WHERE id = $1", account, orders + 1);
 }
 
 struct CardPayment : Payment {

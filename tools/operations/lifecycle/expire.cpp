@@ -11,7 +11,7 @@
 #include "operations/recover/removal_lock.hpp"
 #include "postgres/array_text.hpp"
 #include "runtime/commands/command_request.hpp"
-#include "runtime/engine/job_rows.hpp"
+#include "runtime/engine/jobs/job_rows.hpp"
 #include "support/terminal/progress.hpp"
 
 #include <algorithm>

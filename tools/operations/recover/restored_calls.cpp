@@ -5,7 +5,7 @@
 #include "quadrille/control/v1/history.pb.h"
 #include "runtime/calls/call_journal.hpp"
 #include "runtime/calls/step_calls.hpp"
-#include "runtime/engine/job.hpp"
+#include "runtime/engine/jobs/job.hpp"
 
 namespace quadrille::recover {
 namespace {

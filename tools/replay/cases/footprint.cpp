@@ -27,7 +27,7 @@ bool is_statement(const Effect& effect) { return effect.function() == "sql" && !
 bool may_write(const Effect& effect) {
   if (!is_statement(effect)) return false;
   const auto shape = shape_of(effect.argument(0));
-  return !shape.only_reads() || !shape.functions.empty();
+  return !shape.only_reads() || shape.calls_function;
 }
 
 /// A call, a statement or a timer, which decides when the saga goes on.

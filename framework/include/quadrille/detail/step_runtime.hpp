@@ -13,6 +13,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -109,6 +110,7 @@ struct CallTerms {
   KeyRetention keeps_keys = never;
   /// The call is never sent twice. This is its answer if its result is unknown.
   std::optional<std::string_view> answer_if_lost{};
+  bool has_earlier_result = false;                            ///< its function repeats that, and sends nothing
   bool keeps_any_size = false;                                ///< the caller limits the size of the answer
   std::function<bool(std::string_view answer)> is_decline{};  ///< may be empty
 };
@@ -149,6 +151,8 @@ class StepRuntime {
   virtual ~StepRuntime() = default;
   [[nodiscard]] virtual Runner& step_runner() const = 0;
   virtual void run_call(OutsideCall& call) const = 0;
+  /// Step::execute() with text parameters.
+  virtual void write_sql(std::string_view statement, std::span<const std::string> parameters) = 0;
   /// The last add() belongs to take() or give().
   virtual void note_exchange() = 0;
   /// `undone` runs if the last add(), hold(), release() or settle() is undone.
