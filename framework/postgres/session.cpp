@@ -250,10 +250,10 @@ std::vector<Rows> Session::send(std::span<const Command> commands) {
 void Session::roll_back() {
   try {
     if (begun_ && connection_->usable()) {
-      // A step that did not return may hold session locks. The chain keeps a pooler's server for the second statement.
+      // A step that did not return may hold session locks. A pooler keeps its server until the new transaction ends.
       if (is_in_step_)
         static_cast<void>(connection_->exchange(std::vector<Command>{
-            {.text = "ROLLBACK AND CHAIN"}, {.text = "SELECT pg_catalog.pg_advisory_unlock_all()"}}));
+            {.text = "ROLLBACK"}, {.text = "BEGIN"}, {.text = "SELECT pg_catalog.pg_advisory_unlock_all()"}}));
       // Where nobody waits for its end, neither does this.
       if (locked_)
         static_cast<void>(connection_->exchange(std::span(&roll_back_transaction, 1)));

@@ -1,5 +1,6 @@
 #include "postgres/step_sql.hpp"
 
+#include "core/lower_case.hpp"
 #include "core/sql_tokens.hpp"
 #include "postgres/translate.hpp"
 #include "quadrille/detail/step_runtime.hpp"
@@ -58,6 +59,8 @@ std::string texts_of(StepSql::Commands commands, std::string_view last = {}) {
   return texts.append(last);
 }
 
+bool names_notify(std::string_view statement) { return lower_case(std::string(statement)).contains("notify"); }
+
 bool has_modes(std::string_view begin) {
   const auto names = shape_of(begin).names;
   return names.contains("isolation") || names.contains("read");
@@ -72,10 +75,12 @@ std::vector<Command> PostgresStepSql::open(Commands commands) {
     all.push_back({.statement = &mark_step, .author = Author::step_write});
   }
   add_writes(all, commands);
+  for (const auto& command : commands) may_notify_ |= names_notify(command.text);
   return all;
 }
 
 Rows PostgresStepSql::send(Command statement, Commands earlier) {
+  may_notify_ |= names_notify(statement.text);
   auto commands = open(earlier);
   commands.push_back({.statement = &mark_statement});
   commands.push_back(std::move(statement));
@@ -191,7 +196,7 @@ void PostgresStepSql::end() try {
   std::rethrow_exception(as_fault_of_step(error, {}));
 }
 
-bool PostgresStepSql::has_effects() { return session_.run(find_effects).truth(0, 0); }
+bool PostgresStepSql::has_effects() { return may_notify_ || session_.run(find_effects).truth(0, 0); }
 
 bool PostgresStepSql::has_written_what_it_read() { return !session_.run(find_read_and_written).empty(); }
 

@@ -43,6 +43,7 @@ class PostgresStepSql final : public StepSql {
   bool has_savepoint_ = false;
   bool has_begun_ = false;         ///< the step has sent BEGIN
   bool has_failed_block_ = false;  ///< a statement has failed since the last BEGIN, savepoint or rollback
+  bool may_notify_ = false;        ///< PostgreSQL does not show a queued notification
   std::exception_ptr failure_;     ///< has aborted the transaction, even if the step has caught it
 };
 

@@ -33,6 +33,12 @@ constexpr Statement wake_after_item{"unblock the message after a fan-out item", 
   UPDATE quadrille.waiting SET state = )" STATE_RETRY R"(, due_at = first_failed_at
   WHERE consumer || '' = $1 AND category = $2 AND key = $3 AND version = $4::bigint + 1 AND (state = )" STATE_BEHIND R"() IS TRUE)"};
 
+// What the trigger wake_next does, for a removal whose snapshot may lack the next message.
+constexpr Statement wake_head{"unblock the first message of a stream", R"(
+  UPDATE quadrille.waiting SET state = CASE state WHEN )" STATE_BEHIND R"( THEN )" STATE_RETRY R"( ELSE state END, due_at = first_failed_at
+  WHERE consumer = $1 AND (state IN (2, 3)) IS TRUE AND message_id = (SELECT message_id FROM quadrille.waiting
+    WHERE consumer || '' = $1 AND category = $2 AND key = $3 ORDER BY version LIMIT 1))"};
+
 constexpr Statement wake_awaited{"wake the notices whose wait has opened", R"(
   UPDATE quadrille.waiting SET reason = 'waits for its turn', waits_for = 'turn',
     due_at = CASE WHEN state = )" STATE_BEHIND R"( AND NOT stuck THEN due_at ELSE first_failed_at END,
@@ -352,6 +358,9 @@ void PostgresPendingMessages::wake_untried(std::string_view consumer, std::span<
 
 void PostgresPendingMessages::remove_waiting(std::string_view consumer, std::span<const std::string> message_ids) {
   for (const auto& id : message_ids) {
+    const auto removed = session_.is_serializable() ? find_waiting(consumer, id) : std::nullopt;
+    if (removed && !removed->stream.category.empty())
+      session_.after_commit(wake_head, {std::string(consumer), removed->stream.category, removed->stream.key});
     session_.later(remove, {std::string(consumer), id});
     if (session_.has_old_snapshot()) session_.after_commit(remove, {std::string(consumer), id});  // a command's retry
   }

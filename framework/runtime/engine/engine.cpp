@@ -35,6 +35,20 @@ void delay_blocked_job(Job& job, Instant now) {
   job.retries.delay_until(now + backoff.delay(job.retries.delays() + 1));
 }
 
+/// A job never fails for its conflicts, so the log has to show one that another program keeps from committing.
+void delay_after_conflict(Job& job, const EngineContext& context) {
+  constexpr std::uint32_t at_once = 8;
+  constexpr std::uint32_t between_warnings = 100;
+  const auto delays = job.retries.delays();
+  const auto now = context.clock.steady();
+  job.retries.delay_until(delays < at_once ? now : now + while_caller_waits.delay(delays - at_once + 1));
+  if ((delays + 1) % between_warnings != 0) return;
+  context.log.warn("step " + job.step_name() +
+                       " keeps conflicting with other transactions, and runs again; change a busy row with a "
+                       "relative UPDATE, in a step without a SELECT",
+                   job.about.log);
+}
+
 /// A cancelled job that has an attempt stays in the engine until a transaction has ended that.
 bool may_leave_unrecorded(const Job& job) { return job.result.is_cancelled() && !job.attempt.exists(); }
 
@@ -323,7 +337,10 @@ void Engine::stop_on_fatal_failure(Job& job) {
 void Engine::learn_from_reruns(Job& job) {
   for (const auto reason : job.retries.take_reasons()) {
     context_.instruments.metrics.add(telemetry::Counter::step_reruns, {job.step_name(), rule_of(reason).name});
-    if (reason == Rerun::conflict) environment_.plans.note_conflict();
+    if (reason == Rerun::conflict) {
+      environment_.plans.note_conflict();
+      delay_after_conflict(job, context_);
+    }
     if (reason == Rerun::own_transaction) profiles_.note_own_transaction(job);
   }
 }

@@ -11,6 +11,21 @@
 #include <utility>
 
 namespace quadrille::runtime {
+namespace {
+
+/// Another run gets the stored answer, and would commit without that change. The error comes from the database, so that
+/// it is not taken for the provider's.
+void refuse_change_within_call(StepRunner& runner) {
+  if (!runner.calls().is_within_call()) return;
+  runner.database().read([](Transaction&) {
+    throw Error(Disposition::park,
+                "the function of a call changes rows or resources, which a retry with its stored answer would leave "
+                "out; return the answer, and make the change after step.call()",
+                ReasonClass::contract);
+  });
+}
+
+}  // namespace
 
 StepContext::StepContext(const PlannedStep& step, StepRunner& runner)
     : part_(runner.context().part),
@@ -63,6 +78,7 @@ bool StepContext::hold(std::string_view resource, std::int64_t amount) {
 }
 
 std::int64_t StepContext::use_resource(Use kind, std::string_view resource, std::int64_t amount) const {
+  refuse_change_within_call(runner_);
   return database().change({kind, std::string(resource), kind == Use::add ? "" : saga_id_, amount,
                             kind == Use::place ? hold_expiry() : TimePoint{}});
 }
@@ -189,7 +205,14 @@ void StepContext::set_timer(std::string_view timer_step, std::optional<std::chro
 
 std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<const std::string> parameters) {
   uses_sql_ = true;
-  auto rows = database().query(statement, part_.parameter_types().encoded(statement, parameters, database(), now_));
+  const auto encoded = part_.parameter_types().encoded(statement, parameters, database(), now_);
+  std::vector<Row> rows;
+  if (runner_.calls().is_within_call()) {  // the run must not start again in the middle of a call
+    if (!shape_of(statement).only_reads()) refuse_change_within_call(runner_);
+    database().read([&](Transaction& transaction) { rows = transaction.step_sql().query(statement, encoded, {}); });
+    return rows;
+  }
+  rows = database().query(statement, encoded);
   if (statement == detail::undo_sql_statement) return rows;  // the store keeps the resources as they are
   if (const auto control = control_of(statement); control == SqlControl::begin || control == SqlControl::savepoint)
     first_savepoint_ = std::min(first_savepoint_, changes_.size());
@@ -201,6 +224,7 @@ std::vector<Step::Row> StepContext::sql(std::string_view statement, std::span<co
 
 void StepContext::write_sql(std::string_view statement, std::span<const std::string> parameters) {
   if (control_of(statement) != SqlControl::none) return static_cast<void>(sql(statement, parameters));
+  refuse_change_within_call(runner_);
   uses_sql_ = true;
   database().execute(
       {std::string(statement), part_.parameter_types().encoded(statement, parameters, database(), now_)});

@@ -295,12 +295,16 @@ void StepRunner::send(detail::OutsideCall& call) {
   auto& results = run_.journal.calls.results;
   const auto place = run_.journal.calls_so_far++;
   const bool is_new = place >= results.size();
-  if (!is_new && results[place].has_ended && results[place].request == call.request)
+  auto request = (call.is_read ? "read " : "call ") + std::string(call.provider) + "\n" + std::string(call.request);
+  if (!is_new && results[place].has_ended && results[place].request == request)
     return reach_outside(call, &results[place]);
+  // The run has left the path of the earlier ones.
+  for (auto later = place; later < results.size(); ++later) results[later].has_ended = false;
 
   run_.database.before_outside_call(is_new ? AfterReads::release_connection : AfterReads::stay_open);
   if (is_new) results.resize(place + 1);
-  auto& result = results[place] = {.request = std::string(call.request)};
+  auto& result = results[place] = {.request = std::move(request)};
+  const auto earlier_changes = changes_.size();
   is_in_call_ = true;
   try {
     reach_outside(call, nullptr);
@@ -312,7 +316,8 @@ void StepRunner::send(detail::OutsideCall& call) {
   }
   is_in_call_ = false;
   const bool is_own_error = calls_.is_stopped() || run_.database.has_failed();
-  result.has_ended = !result.error || !is_own_error;
+  const bool has_own_effects = call.is_read && changes_.size() != earlier_changes;  // which a repetition would lack
+  result.has_ended = !has_own_effects && (!result.error || !is_own_error);
   result.answer = call.answer;
   result.response = call.response;
   if (result.error) std::rethrow_exception(result.error);

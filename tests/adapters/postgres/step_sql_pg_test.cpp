@@ -153,7 +153,7 @@ TEST_F(StepStatements, TheServerTellsWhatATransactionHasDone) {
   };
   EXPECT_EQ(after({"TABLE marks", "SELECT FROM notes FOR UPDATE", "SET LOCAL a.b = 1"}), "none");
   for (const auto* statement : {"SELECT FROM marks FOR UPDATE", "SELECT pg_advisory_xact_lock(1, 1)",
-                                "SELECT nextval('numbers')", "DELETE FROM notes"})
+                                "SELECT nextval('numbers')", "SELECT PG_NOTIFY('a', '')", "DELETE FROM notes"})
     EXPECT_EQ(after({statement}), "effects") << statement;
   EXPECT_EQ(after({"TABLE marks", "SELECT note()"}), "effects notes");
   EXPECT_EQ(after({"SELECT note()", "ROLLBACK TO quadrille_sql"}), "effects");
@@ -181,6 +181,31 @@ TEST_F(StepStatements, SerializableStepsConflictOnTheirOwnRowsAndNotOnThoseOfThe
   };
   EXPECT_NO_THROW(overlap("TABLE marks", 2));
   EXPECT_THROW(overlap("INSERT INTO marks SELECT count(*) FROM marks", 3), Conflict);
+}
+
+TEST_F(StepStatements, ASerializableStepWakesAMessageThatItsSnapshotLacks) {
+  const auto store_message = [&](std::uint64_t version, Waiting state) {
+    WaitingMessage message;
+    message.message_id = std::to_string(version);
+    message.stream = {"order", "a"};
+    message.version = version;
+    message.state = state;
+    message.first_failed_at = message.due_at = store_->now();
+    const auto transaction = store_->begin();
+    transaction->pending().put_waiting("me", std::span(&message, 1));
+    transaction->commit();
+  };
+  const auto resting = [&] { return as_owner("SELECT count(*) FROM quadrille.waiting WHERE due_at > now()"); };
+  store_message(1, Waiting::retry);
+  const auto step = store_->begin();
+  step->step_sql().begin(Isolation::serializable, SerialLock::none);
+  step->step_sql().query("SELECT 1", {}, {});
+  store_message(2, Waiting::behind);
+  ASSERT_EQ(resting(), "1");
+  step->step_sql().end_with_commit({});
+  step->pending().remove_waiting("me", std::vector<std::string>{"1"});
+  step->commit();
+  EXPECT_EQ(resting(), "0");
 }
 
 TEST_F(StepStatements, TheTransactionOfAnAttemptMakesTheChecksThatASerializableAppendLeavesOut) {

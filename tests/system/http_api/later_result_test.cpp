@@ -238,6 +238,7 @@ TEST_F(LaterResults, StepThatRunsAgainAfterItsCallGoesBeforeTheBacklog) {
     } catch (const quadrille::SqlError&) {
       charged.set_account("known");
     }
+    step.query("SELECT FROM orders");  // the first run has not begun as serializable
     return charged;
   };
   start(garage_);

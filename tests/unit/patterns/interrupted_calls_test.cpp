@@ -79,10 +79,9 @@ TEST_F(InterruptedCalls, AnAnswerSurvivesACrashBetweenTwoRunsForALock) {
     if (std::exchange(is_busy_, false)) throw Busy("locked");
   });
   service_.instead_of_pay = [&](Step& step) {
-    static_cast<void>(step.read("price", [] { return 1900; }));  // so the step takes its lock at once
     service_.ask(step, "charge", "ticket", 1900);
     is_busy_ = ++runs_ == 1;
-    static_cast<void>(step.add("tickets", 1));
+    static_cast<void>(step.add("tickets", std::int64_t{1} << 50));  // too much to be predicted, so it locks at once
   };
   order();
   ASSERT_EQ(runs_, 1);

@@ -30,6 +30,7 @@ class Reruns : public EngineBench {
     kiosk_.on_charge = [&](Step& step) {
       const auto cents = step.sql(lookup, Texts{"ada"}).at(0).at(0).value_or("");
       step.execute(update, "ada");
+      step.keep_changes();
       step.call("charge", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
       if (cents == "5" || calls_again)
         step.call("tax on " + cents, [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
@@ -44,13 +45,15 @@ class Reruns : public EngineBench {
 TEST_F(Reruns, ConflictsAreNoFailedAttempts) {
   int conflicts = 0;
   store_.script.on = [&](const std::string& word) {
-    if (word != "update" || ++conflicts > 100) return;
+    if (word != "update" || ++conflicts > 150) return;
     if (conflicts % 2 == 0) throw Conflict("at a statement");
     fail_next_commit([] { throw Conflict("at the commit"); });
   };
   kiosk_.on_charge = [](Step& step) { return step.query(update).empty(); };
   run({delivery(opened("a"))});
+  for (int round = 0; round < 200; ++round) pass(20ms);
   EXPECT_EQ(recorded(), Texts{"Charged"});
+  EXPECT_EQ(logged("step Charge keeps conflicting"), 1);
   EXPECT_GE(metric("reason=\"conflict\""), 50);
 }
 
@@ -76,15 +79,42 @@ TEST_F(Reruns, ARunAfterACallAsksNoProviderAgain) {
   EXPECT_EQ(runtime::unknown_calls(*memory_.begin(), clock_.now() + 1h, 9).size(), 0U);
 }
 
-TEST_F(Reruns, AStatementWithinTheFunctionOfACallStillCommits) {
+TEST_F(Reruns, TheFunctionOfACallMayQueryAndChangeNothing) {
+  int mails = 0;
   kiosk_.on_charge = [&](Step& step) {
     step.query(lookup);
-    step.call("charge", [&](const auto&) { step.execute(update); }, {.keeps_keys = std::chrono::hours(6)});
+    step.call_once("mail", [&](const auto&) {
+      step.query(lookup);
+      if (step.key() == "writes") step.execute(update);
+      if (step.key() == "gives") step.give("pens", 1);
+      ++mails;
+    });
+    step.execute(update);
+    return true;
+  };
+  run({delivery(opened("queries")), delivery(opened("writes")), delivery(opened("gives"))});
+  EXPECT_EQ(recorded(), Texts{"Charged"});
+  EXPECT_EQ(mails, 1);
+  for (const auto* id : {"writes@1", "gives@1"})
+    EXPECT_THAT(pending(id).reason, HasSubstr("make the change after step.call()"));
+}
+
+TEST_F(Reruns, ARunThatTakesAnotherPathGetsNoResultOfACallThatItHasNotMade) {
+  int charges = 0;
+  kiosk_.on_charge = [&](Step& step) {
+    const auto charge = [&] { step.call("charge", [&](const auto&) { ++charges; }); };
+    if (std::get<0>(step.query<int>(lookup).at(0)) == 5)
+      step.read("rate", [] {});
+    else
+      charge();
+    charge();
+    store_.script.rows = {{"9"}};
+    step.execute(update);
     return true;
   };
   run({delivery(opened("a"))});
   EXPECT_EQ(recorded(), Texts{"Charged"});
-  EXPECT_THAT(store_.take_trace(), ::testing::EndsWith("select update end"));
+  EXPECT_EQ(charges, 2);
 }
 
 TEST_F(Reruns, ALockTimeoutRepeatsTheRunEvenIfTheStepCatchesIt) {

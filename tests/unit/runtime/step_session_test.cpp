@@ -143,6 +143,8 @@ TEST_F(SqlSession, ARunThatHasCalledWithAReturnedValueStartsAgainOnlyIfItCouldLo
   const SqlStore::Script loses{.has_written_what_it_read = true};
   EXPECT_EQ(outcome({update, "call", lookup}), "update => own rerun=isolation");
   EXPECT_EQ(outcome({returning, "call", lookup, "return"}, loses), "update select end own");
+  EXPECT_EQ(outcome({returning + " AS n", "call", "INSERT INTO funds SELECT count(*) FROM funds", "return"}, loses),
+            "update insert => own rerun=isolation");
   EXPECT_EQ(outcome({returning, "call", lookup, update, "return"}), "update select update end own");
   EXPECT_EQ(outcome({returning, "call", lookup, update, "return"}, loses),
             "update select update => own rerun=isolation");

@@ -198,6 +198,7 @@ void StepSession::admit(std::string_view statement) {
   if (statement == detail::undo_sql_statement) return;  // which concerns no resource
   const bool reads = may_read(statement);
   if (reads) admit_read();
+  if (late_read_ == LateRead::is_last && !shape_of(statement).writes.empty()) late_read_ = LateRead::is_followed;
   // A query may look at the resources, and a step's own savepoints cover them.
   if (reads || control_of(statement) != SqlControl::none) apply_resources();
 }
