@@ -93,7 +93,7 @@ TEST_F(Reruns, TheFunctionOfACallMayQueryAndChangeNothing) {
     return true;
   };
   run({delivery(opened("queries")), delivery(opened("writes")), delivery(opened("gives"))});
-  EXPECT_EQ(recorded(), Texts{"Charged"});
+  EXPECT_THAT(recorded(), ::testing::UnorderedElementsAre("Charged", "StepStuck", "StepStuck"));
   EXPECT_EQ(mails, 1);
   for (const auto* id : {"writes@1", "gives@1"})
     EXPECT_THAT(pending(id).reason, HasSubstr("make the change after step.call()"));
