@@ -123,9 +123,9 @@ void StepRun::keep_for_next_run(const StepSession::Result& result, const std::op
 
   // Another run may read other rows, and then leave out a call that this one has made.
   auto discarded = job->calls.discarded.value_or(DiscardedRuns());
-  // A step that refuses or fails often reverses its earlier call with a later one, which must then not be left out.
-  const bool has_thrown_by_itself = failure && !result.rerun && !result.error;
-  if (journal.has_refused || has_thrown_by_itself) discarded.may_have_reversed = true;
+  // A step that refuses or fails often reverses its earlier call with a later one, which must then not be left out. A
+  // run that was ended early might have done so too.
+  if (journal.has_refused || failure) discarded.may_have_reversed = true;
   job->calls.discarded = discarded;
 }
 

@@ -77,7 +77,7 @@ TEST_F(CatchingUp, TimersWaitForAMessageBehindAStepLimitAndOthersPass) {
 
 TEST_F(CatchingUp, ASlowStepHoldsUpOnlyItsOwnTimerAndRunsOnce) {
   start();
-  const std::string slow = "slow Charge:note Charge:sleep Charge:wait";
+  const std::string slow = "slow Charge:note Charge:begin Charge:wait";
   send("Open", slow);
   send("Open", "other");
   send("Order", slow);

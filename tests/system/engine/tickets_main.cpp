@@ -75,6 +75,7 @@ Event perform(const std::string& name, Step& step) {
     if (word == name + ":write") static_cast<void>(step.add(step.key(), 1));
     if (word.starts_with(name + ":take-")) static_cast<void>(step.add(word.substr(name.size() + 6), -1));
     if (word == name + ":sleep") step.sql("SELECT pg_sleep(0.06)", std::vector<std::string>{});
+    if (word == name + ":begin") step.query("SET LOCAL till.note = 'in a transaction'");
     if (word == name + ":sql") step.sql("INSERT INTO public.sales VALUES ($1)", std::vector{step.key()});
     if (word == name + ":park" && !released()) throw quadrille::Error(quadrille::Disposition::park, "rejected");
     if (word == name + ":nothing") return step.already_recorded();

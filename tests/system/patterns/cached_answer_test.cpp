@@ -59,27 +59,33 @@ class CachedAnswer : public ScriptedSales {
 
 class CachedAnswerInOrder : public CachedAnswer, public ::testing::WithParamInterface<const char*> {};
 
-TEST_P(CachedAnswerInOrder, IsListedWhileItsStepGoesOn) {
-  failures_ = std::string_view(GetParam()).ends_with("retried") ? 1 : 0;
+/// The second run finds the rate, and does not ask for it.
+TEST_P(CachedAnswerInOrder, IsListedOrParkedAndNeverChargesTwice) {
+  const std::string_view order = GetParam();
+  failures_ = order.ends_with("retried") ? 1 : 0;
   run([&](Step& step, int) {
     const bool is_stored = stored(step).has_value();
     std::istringstream actions(GetParam());
     for (std::string action; std::getline(actions, action, '_');) {
       if (action == "ask" && !is_stored) ask(step);
+      if (action == "read" && !is_stored) step.read("tax", [&] { store_elsewhere(19); });
       if (action == "store" && !is_stored) store(step, 19);
       if (action == "charge") charge(step, 19);
-      if (action == "mail") step.call("mail", [](const auto&) {}, {.keeps_keys = std::chrono::hours(6)});
     }
     return true;
   });
+  // A new call may replace the omitted one, and an omitted later call may have reversed the charge.
+  const bool is_doubtful = order == "ask_store_charge" || order == "charge_ask_store";
+  EXPECT_EQ(parked(), is_doubtful ? 1 : 0);
+  EXPECT_EQ(charges_, order == "ask_store_charge" ? 0 : 1);
+  if (is_doubtful) return;
   EXPECT_EQ(events("kiosk", "Charged"), 1);
-  EXPECT_EQ(charges_, 1);
-  EXPECT_EQ(listed(), "tax;");
+  EXPECT_EQ(listed(), order.starts_with("ask") ? "tax;" : "");
 }
 
 INSTANTIATE_TEST_SUITE_P(Orders, CachedAnswerInOrder,
-                         ::testing::Values("ask_charge_store", "charge_ask_store", "ask_charge_store_mail",
-                                           "ask_store_charge_mail", "ask_store_charge_retried"),
+                         ::testing::Values("ask_charge_store", "charge_ask_store", "ask_store_charge",
+                                           "read_store_charge", "read_store_charge_retried"),
                          [](const auto& order) { return std::string(order.param); });
 
 TEST_F(CachedAnswer, ChangedChargeIsParked) {

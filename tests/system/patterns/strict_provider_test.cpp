@@ -116,12 +116,14 @@ TEST_F(StrictProvider, ARefundIsMadeAlthoughARestoreHasLostTheRecordOfItsCharge)
 TEST_F(StrictProvider, AStepKeepsItsTransactionDuringACallUnlessItHasOnlyRead) {
   struct Service : kiosk::Kiosk {
     std::string statement;
-    bool is_kept = false;
+    int runs_after_call = 0;
+    bool has_one_time = false;
     kiosk::Returned take_back(const kiosk::ReturnItem&, Step& step) override {
       step.sql(statement, {});
       const auto began = step.sql("SELECT now()", {});
       step.call("nothing", [](const std::string&) {}, {.keeps_keys = std::chrono::hours(6)});
-      is_kept = step.sql("SELECT now()", {}) == began;
+      ++runs_after_call;
+      has_one_time = step.sql("SELECT now()", {}) == began;
       return {};
     }
   } service;
@@ -133,8 +135,11 @@ TEST_F(StrictProvider, AStepKeepsItsTransactionDuringACallUnlessItHasOnlyRead) {
         "UPDATE public.cards SET id = 2 RETURNING id", "SELECT SET_CONFIG('app.user', 'ada', true)",
         "SET LOCAL app.team = 'returning'", "SELECT pg_advisory_xact_lock(1)", "LOCK public.cards IN SHARE MODE"}) {
     service.statement = statement;
+    service.runs_after_call = 0;
     runtime.submit("TakeBack", kiosk::ReturnItem(), std::to_string(std::hash<std::string>()(statement)));
-    EXPECT_EQ(service.is_kept, !statement.starts_with("SELECT count")) << statement;
+    const bool only_reads = statement.starts_with("SELECT count") || statement.contains("app.");
+    EXPECT_EQ(service.runs_after_call, only_reads ? 2 : 1) << statement;
+    EXPECT_TRUE(service.has_one_time) << statement;
   }
 }
 

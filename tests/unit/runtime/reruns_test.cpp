@@ -117,6 +117,20 @@ TEST_F(Reruns, ARunThatTakesAnotherPathGetsNoResultOfACallThatItHasNotMade) {
   EXPECT_EQ(charges, 2);
 }
 
+TEST_F(Reruns, ARunAfterACallTakesNoSecondShareOfARate) {
+  settings_.step_limits["Charge"].rate = 1;
+  kiosk_.on_charge = [](Step& step) {
+    step.query(lookup);
+    step.call("charge", [](const auto&) {});
+    step.execute(update);
+    return true;
+  };
+  run({delivery(opened("a")), delivery(opened("b"))});
+  EXPECT_EQ(recorded(), Texts{"Charged"});
+  pass(1s);
+  EXPECT_EQ(recorded(), (Texts{"Charged", "Charged"}));
+}
+
 TEST_F(Reruns, ALockTimeoutRepeatsTheRunEvenIfTheStepCatchesIt) {
   settings_.tuning.free_busy_runs = 1;
   store_.script.on = [](const std::string& word) {

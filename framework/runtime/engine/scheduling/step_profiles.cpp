@@ -79,17 +79,19 @@ bool StepProfiles::reserve(const Job& job, Instant now) {
   if (const auto all = limits_.find(all_steps); all != limits_.end() && running_ >= all->second.concurrency)
     return false;
   if (job.retries.was_busy() && busy_.size() >= max_busy_) return false;
+  // A rate counts attempts, so a run that takes the place of a discarded one has had its share.
+  const bool has_share = job.attempt.exists() && job.retries.mode() >= Mode::attempt;
   for (const auto& step : job.about.steps) {
     const auto& profile = of(step);
     const bool is_full = profile.running >= profile.limit.concurrency || profile.running >= profile.max_running;
-    if (is_full || now < profile.next_start) return false;
+    if (is_full || (!has_share && now < profile.next_start)) return false;
   }
   ++running_;
   if (job.retries.was_busy()) busy_.insert(&job);
   for (const auto& step : job.about.steps) {
     auto& profile = of(step);
     ++profile.running;
-    if (profile.limit.rate > 0)
+    if (profile.limit.rate > 0 && !has_share)
       profile.next_start = std::max(profile.next_start, now - burst) + start_interval(profile.limit);
   }
   return true;
