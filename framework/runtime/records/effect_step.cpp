@@ -134,7 +134,7 @@ void EffectStep::write_sql(std::string_view statement, std::span<const std::stri
   try {
     perform_change(effect, [&] { runtime_of(inner_).write_sql(statement, parameters); });
   } catch (const SqlError& rejection) {  // from a recording or a scratch database
-    throw Error(rejection);
+    throw Error(rejection.disposition(), rejection.what(), rejection.reason_class());
   }
 }
 

@@ -8,6 +8,8 @@
 
 #include <google/protobuf/text_format.h>
 
+#include <cmath>
+
 namespace quadrille::stories {
 
 namespace pb = google::protobuf;

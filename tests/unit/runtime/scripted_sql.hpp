@@ -97,7 +97,7 @@ class SqlStore final : public Store {
     void execute(Commands commands) override try {
       for (const auto& command : commands) sql(command.text, {});
     } catch (const SqlError& rejection) {
-      throw Error(rejection);
+      throw Error(rejection.disposition(), rejection.what(), rejection.reason_class());
     }
     void end() override { store.note("end"); }
     bool has_effects() override { return has_written; }
