@@ -190,6 +190,7 @@ void DeliveryJob::store_behind(JobRows& rows, WaitingMessage message, Waiting st
   message.state = state;
   message.reason = "an older message of stream " + stream().text() + " waits";
   rows.new_pending.push_back(std::move(message));
+  rows.order.hold_back(stream(), version());
 }
 
 void DeliveryJob::store_early(JobRows& rows, std::string reason) {

@@ -165,7 +165,7 @@ bool MessageJob::pass_as_item(JobRows& rows, WaitingMessage& message) const {
 
 bool MessageJob::pass_as_follower(JobRows& rows, WaitingMessage& message) const {
   const auto& stream = message.stream;
-  if (scope_.aggregates.empty() || !rows.order.has_message_aside(stream)) return false;
+  if (!rows.order.follows_message_aside(stream, scope_)) return false;
   if (judge(facts_of_order(rows, stream, message.version)) != Verdict::behind) return false;
   const auto follower = as_passed(PendingKind::follower);
   rows.order.note_passed_aside(stream, follower);

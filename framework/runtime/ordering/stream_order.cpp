@@ -13,6 +13,10 @@ bool may_overtake(const PassedMessage& item, const PassedMessage& earlier) {
   return earlier.item.number != item.item.number && earlier.aggregate != item.aggregate;
 }
 
+bool holds_up(const PassedMessage& passed, const MessageScope& scope) {
+  return std::ranges::any_of(scope.aggregates, [&](const auto& key) { return passed.holds_up(scope.saga_id, key); });
+}
+
 }  // namespace
 
 StreamOrder::StreamOrder(PendingMessages& stored, const std::string& participant, const VersionFence& versions,
@@ -36,11 +40,13 @@ bool StreamOrder::has_older_pending(const StreamName& stream, std::uint64_t vers
 }
 
 bool StreamOrder::has_related_pending(const StreamName& stream, const MessageScope& scope) const {
-  if (!has_message_aside(stream)) return false;
-  for (const auto& passed : passed_.at(stream))
-    for (const auto& aggregate : scope.aggregates)
-      if (passed.holds_up(scope.saga_id, aggregate)) return true;
-  return false;
+  const auto is_in_the_way = [&](const PassedMessage& passed) { return holds_up(passed, scope); };
+  return has_message_aside(stream) && std::ranges::any_of(passed_.at(stream), is_in_the_way);
+}
+
+bool StreamOrder::follows_message_aside(const StreamName& stream, const MessageScope& scope) const {
+  const auto leads = [&](const PassedMessage& passed) { return passed.lets_others_pass() && holds_up(passed, scope); };
+  return has_message_aside(stream) && std::ranges::any_of(passed_.at(stream), leads);
 }
 
 void StreamOrder::hold_back(const StreamName& stream, std::uint64_t version) {

@@ -48,12 +48,15 @@ class StreamOrder {
   /// Whether the stream may pass its next message as an item. Only other items of its fan-out may be in its way.
   [[nodiscard]] bool may_pass_item(const StreamName& stream, std::uint64_t version, const PassedMessage& item) const;
   void note_passed_item(const StreamName& stream, std::uint64_t version, const PassedMessage& item);
-  /// Whether a message of the stream is aside, so that others can become its followers.
-  [[nodiscard]] bool has_message_aside(const StreamName& stream) const { return with_messages_aside_.contains(stream); }
+  /// Whether it has to wait for a message that is aside, or for a follower. One that waits only for items keeps its
+  /// place, or other sagas would pass it.
+  [[nodiscard]] bool follows_message_aside(const StreamName& stream, const MessageScope& scope) const;
   /// For a message that steps aside, or follows one.
   void note_passed_aside(const StreamName& stream, const PassedMessage& message);
 
  private:
+  [[nodiscard]] bool has_message_aside(const StreamName& stream) const { return with_messages_aside_.contains(stream); }
+
   VersionFence::Versions oldest_pending_;
   std::map<StreamName, std::vector<PassedMessage>> passed_;
   /// The passed messages of these streams hold up only related ones, so `oldest_pending_` leaves them out.

@@ -188,6 +188,7 @@ void PendingJob::record_behind(JobRows& rows) const {
   if (leave_stream(rows, message)) {
     rows.remove_pending(pending_name());
   } else {
+    rows.order.hold_back(message.stream, message.version);
     if (message.state == Waiting::behind) return;
     message.state = Waiting::behind;
     message.due_at = rows.now;

@@ -1,7 +1,6 @@
 #include "system/engine/ticket_system.hpp"
 
 #include <random>
-#include <span>
 
 namespace quadrille {
 namespace {
@@ -133,6 +132,22 @@ TEST_F(FanOutItems, OneThatWaitsForARunningCallHoldsUpNoOtherSaga) {
   EXPECT_EQ(history(calling), "Charged Seated");
 }
 
+TEST_F(FanOutItems, HoldBackTheirStreamAlsoWhileAnotherSagaWaitsForACall) {
+  start();
+  const std::string calling = "Charge:call Charge:wait";
+  send("Order", calling);
+  ASSERT_TRUE(called(1));
+  split("a", {calling});
+  ASSERT_TRUE(eventually([&] { return count("waiting WHERE kind = 'aside'") == 1; }));
+  const std::string slow = "Seat:call Seat:linger";
+  split("a", {slow, slow});
+  send("Withdraw", "a");
+  ASSERT_TRUE(recorded(3));
+  EXPECT_EQ(sql("SELECT type FROM quadrille.events ORDER BY position DESC LIMIT 1"), "tickets.Refunded");
+  release();
+  EXPECT_TRUE(recorded(5));
+}
+
 TEST_F(FanOutItems, KeepTheOrderOfEachKeyThroughAKillAndOnTwoInstances) {
   start({{"QUADRILLE_LEASE_TIME", "3s"}});
   system_->start("till", 1);
@@ -169,14 +184,19 @@ TEST_F(FanOutItems, KeepTheOrderOfEachKeyThroughAKillAndOnTwoInstances) {
   // A batch appends its events in the order of their keys, so across keys only the commits have an order.
   const auto commits = ids("tx", "category = 'till'", "till");
   const auto commit_of = [&](std::size_t event) { return std::ranges::find(commits, commits.at(place(event))); };
-  // An item can wait for the call of an earlier one on its seat. The withdrawal, which is another saga, then passes it.
-  const auto may_wait_for_a_call = [&](std::size_t event) {
-    const auto& key = keys[event];
-    return key.find("call") != std::string::npos && std::ranges::count(std::span(keys).first(event), key) > 0;
-  };
+  // An item can wait for the call of an earlier one on its seat, and later items of its saga or seat then wait with it.
+  // A withdrawal is another saga, so it passes these.
+  const auto sagas = ids("saga_id", "key = 'a'", "desk");
+  std::vector<bool> may_wait(keys.size());
+  for (std::size_t later = 0; later < keys.size(); ++later)
+    for (std::size_t earlier = 0; earlier < later; ++earlier) {
+      const bool is_same_seat = keys[earlier] == keys[later];
+      const bool follows = may_wait[earlier] && (is_same_seat || sagas[earlier] == sagas[later]);
+      if (follows || (is_same_seat && keys[later].contains("call"))) may_wait[later] = true;
+    }
   for (std::size_t later = 0; later < keys.size(); ++later)
     for (std::size_t earlier = 0; earlier < later; ++earlier)
-      if (keys[earlier].empty() || (keys[later].empty() && !may_wait_for_a_call(earlier))) {
+      if (keys[earlier].empty() || (keys[later].empty() && !may_wait[earlier])) {
         ASSERT_LE(commit_of(earlier), commit_of(later)) << earlier << " and " << later;
       }
 }

@@ -88,5 +88,15 @@ TEST(StreamOrder, AMessageAsideHoldsUpOnlyItsSagaAndItsAggregate) {
   EXPECT_TRUE(order.has_related_pending(customer, {"other saga", {"b", "a"}}));
 }
 
+TEST(StreamOrder, AMessageThatWaitsOnlyForItemsIsNoFollower) {
+  const StreamName customer{"customer", "1"};
+  StreamOrder order;
+  order.note_passed_aside(customer, {PendingKind::aside, "saga", "a"});
+  order.note_passed_item(customer, 2, {PendingKind::item, "other saga", "b", {"seats", 1}});
+  EXPECT_TRUE(order.has_related_pending(customer, {"third saga", {"c"}}));
+  EXPECT_FALSE(order.follows_message_aside(customer, {"third saga", {"c"}}));
+  EXPECT_TRUE(order.follows_message_aside(customer, {"saga", {"c"}}));
+}
+
 }  // namespace
 }  // namespace quadrille::runtime
