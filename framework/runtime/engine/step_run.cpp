@@ -117,6 +117,7 @@ std::optional<StepSession::Result> StepRun::run() {
 void StepRun::keep_for_next_run(const StepSession::Result& result, const std::optional<Failure>& failure) {
   auto& journal = unit_.journal();
   job->transaction_kind = result.kind;
+  job->caught_duplicates = result.duplicates;
   job->calls.records = journal.calls.records;
   job->calls.results = std::move(journal.calls.results);
   if (result.kind == TransactionKind::writes || job->calls.results.empty()) return;

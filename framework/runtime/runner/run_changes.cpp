@@ -13,9 +13,9 @@ namespace {
 
 /// Only a RETURNING clause tells a step that its write has changed no row.
 bool may_have_changed_rows(const SqlShape& shape, bool has_rows) {
-  const bool reports_its_rows = shape.returns_rows && !shape.writes.empty() && shape.verb != "with";
-  if (reports_its_rows) return has_rows;
-  return !shape.writes.empty() || shape.verb == "call" || shape.verb == "do" || shape.verb == "truncate";
+  if (shape.writes.empty()) return shape.verb == "call" || shape.verb == "do" || shape.verb == "truncate";
+  const bool reports_its_rows = shape.returns_rows && shape.verb != "with";
+  return has_rows || !reports_its_rows;
 }
 
 }  // namespace

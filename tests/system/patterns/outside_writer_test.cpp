@@ -229,6 +229,32 @@ TEST_F(OutsideWriter, UpsertDoesNotBringBackABalanceThatASerializableRivalHasDel
   EXPECT_EQ(sql("kiosk", "SELECT sum(cents) FROM funds"), 2);
 }
 
+TEST_F(OutsideWriter, UpdateAfterACaughtDuplicateFindsTheNewRow) {
+  open(keyed_funds);
+  const auto insert_or_add = [](Step& step, const std::string& account) {
+    try {
+      step.query("INSERT INTO funds VALUES ($1, 1)", account);
+      return true;
+    } catch (const quadrille::SqlError&) {
+      return !step.query<int>("UPDATE funds SET cents = cents + 1 WHERE account = $1 RETURNING 1", account).empty();
+    }
+  };
+  for (const bool insists : {false, true})
+    for (const auto* isolation : {"READ COMMITTED", "SERIALIZABLE"}) {
+      const auto account = "a" + std::to_string(sold_);
+      const auto code = [=](Step& step, int) {
+        step.query("SELECT n FROM tally");
+        if (account != "a0") insert_or_add(step, "a0");  // a duplicate that every run sees
+        while (!insert_or_add(step, account) && insists) {
+        }
+        return true;
+      };
+      ASSERT_NO_FATAL_FAILURE(race("INSERT INTO funds VALUES ('" + account + "', 100)", code, isolation));
+      EXPECT_EQ(cents_of(account), 101) << isolation << (insists ? ", in a loop" : "");
+    }
+  EXPECT_EQ(cents_of("a0"), 104);
+}
+
 TEST_F(OutsideWriter, LoopOverManyRowsLosesNoUpdateOfALateOne) {
   open(keyed_funds);
   sql("kiosk", "INSERT INTO funds SELECT 'a' || n, 0 FROM generate_series(10, 79) n");

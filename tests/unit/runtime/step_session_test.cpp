@@ -125,6 +125,23 @@ TEST_F(SqlSession, AStepCanCatchTheRejectionOfAQueryAndNothingElse) {
   EXPECT_EQ(outcome({update, update}, throwing(Conflict("another has won"))), "update => own rerun=conflict");
 }
 
+TEST_F(SqlSession, ASerializableRunGoesOnOnlyAfterDuplicatesThatAnEarlierRunHasMet) {
+  const SqlStore::Script rejects{.rejected = {"update"}};
+  EXPECT_EQ(outcome({update, update, "return"}, rejects), "update caught update caught own last=0");
+  EXPECT_EQ(outcome({lookup, update, "return"}, rejects), "serializable select update caught own last=0");
+  EXPECT_EQ(outcome({lookup, update, lookup}, rejects), "serializable select update caught => own rerun=duplicate_key");
+  for (const auto* last : {"return", "call", "add"}) {
+    Texts run(100, update);
+    run.front() = lookup;
+    run.emplace_back(last);
+    job_->caught_duplicates.clear();
+    int runs = 1;
+    for (; runs < 20 && outcome(run, rejects).ends_with("rerun=duplicate_key"); ++runs)
+      job_->caught_duplicates = result_.duplicates;
+    EXPECT_EQ(runs, 8) << "after 1, 3, 7, 15, 31, 63 and 99 duplicates";
+  }
+}
+
 TEST_F(SqlSession, ATransactionThatHasOnlyReadEndsBeforeACall) {
   EXPECT_EQ(outcome({lookup, "call", "add", "return"}), "serializable select end deferred=1");
   EXPECT_EQ(outcome({lookup, "call", "execute"}), "serializable select end => rerun=read_before_call");

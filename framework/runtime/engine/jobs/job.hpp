@@ -160,6 +160,7 @@ class Job {
   JobAttempt attempt;
   LoadedAggregates loaded;
   TransactionKind transaction_kind = TransactionKind::writes;              ///< that its runs have needed so far
+  std::set<std::size_t> caught_duplicates;                                 ///< belongs to CaughtDuplicates
   std::optional<std::map<StreamName, std::uint64_t>> optimistic_versions;  ///< belongs to OptimisticCommit
   JobCalls calls;  ///< before a run: as stored; after it: with its results
   /// Its message has been stored as pending while it ran. Its commit has to find and remove that copy.

@@ -29,6 +29,7 @@ enum class Rerun : std::uint8_t {
   conflict,          ///< see Conflict
   isolation,         ///< it needs another TransactionKind
   read_before_call,  ///< its transaction has ended before a call, and it has a further statement
+  duplicate_key,     ///< see CaughtDuplicates
   wrong_prediction,  ///< of a resource
   busy,
   commit_failed,
@@ -40,13 +41,14 @@ struct RerunRule {
 };
 
 [[nodiscard]] inline RerunRule rule_of(Rerun reason) {
-  constexpr std::array<RerunRule, 10> rules{{{"call", Mode::attempt},
+  constexpr std::array<RerunRule, 11> rules{{{"call", Mode::attempt},
                                              {"own_transaction", Mode::attempt},
                                              {"chain", Mode::leading},
                                              {"outdated", Mode::following},
                                              {"conflict", Mode::attempt},
                                              {"isolation", Mode::attempt},
                                              {"read_before_call", Mode::attempt},
+                                             {"duplicate_key", Mode::attempt},
                                              {"wrong_prediction", Mode::direct},
                                              {"busy", Mode::direct},
                                              {"commit_failed", Mode::direct}}};

@@ -8,6 +8,12 @@
 #include "runtime/engine/commit/optimistic_commit.hpp"
 
 namespace quadrille::runtime {
+namespace {
+
+/// A violation of a unique or an exclusion constraint.
+bool is_duplicate(const SqlError& error) { return error.sqlstate() == "23505" || error.sqlstate() == "23P01"; }
+
+}  // namespace
 
 StepSession::StepSession(StepEnvironment& environment, const Job& job, Terms terms)
     : environment_(environment),
@@ -28,6 +34,7 @@ StepSession::StepSession(StepEnvironment& environment, const Job& job, Terms ter
       // With a concurrency of 1, the next run must see this one's changes, so they cannot wait for a batch.
       may_predict_(job.retries.mode() != Mode::direct && !terms.habits.is_serial),
       step_name_(job.step_name()),
+      duplicates_(job.caught_duplicates),
       result_{.kind = job.transaction_kind} {}
 
 // The run
@@ -95,6 +102,8 @@ std::optional<StepSession::Result> StepSession::finish() {
   if (std::exchange(phase_, Phase::over) == Phase::over) return std::nullopt;
   auto result = std::move(result_);
   if (crash_) std::rethrow_exception(crash_);
+  result.duplicates = duplicates_.all();
+  if (!result.rerun && duplicates_.has_doubts()) result.rerun = Rerun::duplicate_key;  // even if the step has thrown
   if (!result.own) return result;
   result.own->is_optimistic = is_optimistic_;
   result.own->spans_call = state_ == State::spans_call;
@@ -196,6 +205,8 @@ void StepSession::admit(std::string_view statement) {
   if (late_read_ == LateRead::is_last) late_read_ = LateRead::is_followed;
   plan(statement);
   if (statement == detail::undo_sql_statement) return;  // which concerns no resource
+  duplicates_.note_statement();
+  if (duplicates_.has_too_many_doubts()) restart(Rerun::duplicate_key);
   const bool reads = may_read(statement);
   if (reads) admit_read();
   if (late_read_ == LateRead::is_last && !shape_of(statement).writes.empty()) late_read_ = LateRead::is_followed;
@@ -204,14 +215,15 @@ void StepSession::admit(std::string_view statement) {
 }
 
 // A step that has given a provider what its write has returned, such as a new id, would make another request if it ran
-// again. It goes on instead, unless check_late_reads() finds that it could lose an update.
+// again. It goes on instead, unless check_reads() finds that it could lose an update.
 void StepSession::admit_read() {
   const bool cannot_be_repeated = state_ == State::spans_call && has_rows_;
   if (result_.kind != TransactionKind::writes || !cannot_be_repeated) return require(TransactionKind::reads);
   late_read_ = std::max(late_read_, LateRead::is_last);
 }
 
-void StepSession::check_late_reads() {
+void StepSession::check_reads() {
+  if (duplicates_.has_doubts()) restart(Rerun::duplicate_key);
   if (late_read_ != LateRead::is_followed) return;
   bool may_lose_update = false;
   in_transaction([&](Transaction& own) { may_lose_update = own.step_sql().has_written_what_it_read(); });
@@ -225,8 +237,13 @@ std::vector<SqlRow> StepSession::query(std::string_view statement, std::span<con
   }
   admit(statement);
   std::vector<SqlRow> rows;
-  in_transaction(
-      [&](Transaction& own) { rows = own.step_sql().query(statement, parameters, std::exchange(unsent_, {})); });
+  try {
+    in_transaction(
+        [&](Transaction& own) { rows = own.step_sql().query(statement, parameters, std::exchange(unsent_, {})); });
+  } catch (const SqlError& error) {
+    if (result_.kind != TransactionKind::writes && is_duplicate(error)) duplicates_.note_violation();
+    throw;
+  }
   has_rows_ |= !rows.empty();
   return rows;
 }
@@ -255,7 +272,7 @@ void StepSession::end_sql() {
   ++ended_steps_;
   if (!is_open() && unsent_.empty()) return;
   if (!is_open()) open();
-  check_late_reads();
+  check_reads();
   if (may_wait())
     has_unsent_end_ = true;
   else
@@ -314,8 +331,8 @@ void StepSession::before_outside_call(AfterReads after_reads) {
   apply_resources();
   send_writes();
   if (!is_open()) return;
+  check_reads();
   if (state_ == State::open && after_reads == AfterReads::release_connection && release_if_only_read()) return;
-  check_late_reads();
   if (result_.kind == TransactionKind::reads) require(TransactionKind::reads_and_calls);
   note_call();
 }

@@ -2,6 +2,7 @@
 
 #include "runtime/engine/scheduling/step_profiles.hpp"
 #include "runtime/engine/step_environment.hpp"
+#include "runtime/engine/step_sql/caught_duplicates.hpp"
 
 #include <exception>
 
@@ -32,6 +33,7 @@ class StepSession final : public StepDatabase {
     std::exception_ptr error;  ///< fails the run even if the step has caught it
     LogLines log;
     TransactionKind kind = TransactionKind::writes;
+    CaughtDuplicates::Positions duplicates{};
     bool has_called = false;
     std::chrono::nanoseconds database_time{};
   };
@@ -96,7 +98,8 @@ class StepSession final : public StepDatabase {
   /// Precedes each statement. Ends the run if its transaction cannot take this one.
   void admit(std::string_view statement);
   void admit_read();
-  void check_late_reads();
+  /// Precedes a call and the end of a step. Ends the run if its statements may have missed another's change.
+  void check_reads();
   /// Ends the run if the transaction has begun as a lesser kind.
   void require(TransactionKind kind);
   /// Sends the statements of execute() that have waited so far.
@@ -122,6 +125,7 @@ class StepSession final : public StepDatabase {
   std::string opening_;  ///< see TransactionPlans; empty until the transaction is planned
   std::vector<SqlCommand> unsent_;
   LateRead late_read_ = LateRead::none;
+  CaughtDuplicates duplicates_;
   int ended_steps_ = 0;               ///< that have used SQL
   bool has_unsent_end_ = false;       ///< of the last of these
   bool has_rows_ = false;             ///< a statement has returned some
