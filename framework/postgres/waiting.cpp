@@ -362,7 +362,8 @@ void PostgresPendingMessages::remove_waiting(std::string_view consumer, std::spa
     if (removed && !removed->stream.category.empty())
       session_.after_commit(wake_head, {std::string(consumer), removed->stream.category, removed->stream.key});
     session_.later(remove, {std::string(consumer), id});
-    if (session_.has_old_snapshot()) session_.after_commit(remove, {std::string(consumer), id});  // a command's retry
+    // A command's retry is younger than the snapshot. A row that it does see may be stored again before the commit.
+    if (session_.has_old_snapshot() && !removed) session_.after_commit(remove, {std::string(consumer), id});
   }
 }
 

@@ -12,6 +12,24 @@ namespace {
 
 using StepStatements = OwnTables;
 
+TEST_F(StepStatements, ASnapshotFromBeforeACallRemovesAYoungerMessageAndKeepsOneThatItStoresAgain) {
+  const auto store = [](Transaction& transaction, const std::string& id) {
+    transaction.pending().put_waiting("till", std::vector<WaitingMessage>{{.message_id = id}});
+    transaction.commit();
+  };
+  store(*store_->begin(), "older");
+  const auto step = store_->begin();
+  step->step_sql().begin(Isolation::serializable, SerialLock::none);
+  step->step_sql().query("SELECT 1", {}, {});
+  step->step_sql().note_outside_call();
+  store(*store_->begin(), "younger");
+  step->step_sql().end();
+  step->pending().remove_waiting("till", std::vector<std::string>{"older", "younger"});
+  store(*step, "older");
+  EXPECT_TRUE(store_->begin()->pending().find_waiting("till", "older"));
+  EXPECT_FALSE(store_->begin()->pending().find_waiting("till", "younger"));
+}
+
 TEST_F(StepStatements, TransactionControlAndErrorsStayWithinTheStep) {
   create("CREATE TABLE marks (n int)");
   // A digit inserts itself, and "!" fails. The result lists the errors, and then the marks that are left.
