@@ -45,7 +45,8 @@ bool StreamOrder::has_related_pending(const StreamName& stream, const MessageSco
 }
 
 bool StreamOrder::follows_message_aside(const StreamName& stream, const MessageScope& scope) const {
-  const auto leads = [&](const PassedMessage& passed) { return passed.lets_others_pass() && holds_up(passed, scope); };
+  // Only the poll of a follower knows whether an event that is kept for a newer version holds up this version.
+  const auto leads = [&](const auto& passed) { return passed.kind != PendingKind::item && holds_up(passed, scope); };
   return has_message_aside(stream) && std::ranges::any_of(passed_.at(stream), leads);
 }
 

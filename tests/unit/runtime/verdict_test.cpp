@@ -96,6 +96,8 @@ TEST(StreamOrder, AMessageThatWaitsOnlyForItemsIsNoFollower) {
   EXPECT_TRUE(order.has_related_pending(customer, {"third saga", {"c"}}));
   EXPECT_FALSE(order.follows_message_aside(customer, {"third saga", {"c"}}));
   EXPECT_TRUE(order.follows_message_aside(customer, {"saga", {"c"}}));
+  order.note_passed_item(customer, 3, {PendingKind::event});
+  EXPECT_TRUE(order.follows_message_aside(customer, {"third saga", {"c"}})) << "an event for a newer version";
 }
 
 }  // namespace
