@@ -142,6 +142,16 @@ TEST_F(SqlSession, ASerializableRunGoesOnOnlyAfterDuplicatesThatAnEarlierRunHasM
   }
 }
 
+TEST_F(SqlSession, ADuplicateDoesNotRepeatARunThatHasCalledWithAReturnedValue) {
+  job_->transaction_kind = runtime::TransactionKind::reads_and_calls;
+  const SqlStore::Script rejects{.rejected = {"insert"}};
+  const std::string duplicate = "INSERT INTO funds VALUES (1)";
+  EXPECT_EQ(outcome({lookup, returning, "call", duplicate, update, "return"}, rejects),
+            "lock-for-calls serializable select update insert caught update end own");
+  EXPECT_EQ(outcome({lookup, "execute", "call", duplicate, update, "return"}, rejects),
+            "lock-for-calls serializable select update insert caught => own rerun=duplicate_key");
+}
+
 TEST_F(SqlSession, ATransactionThatHasOnlyReadEndsBeforeACall) {
   EXPECT_EQ(outcome({lookup, "call", "add", "return"}), "serializable select end deferred=1");
   EXPECT_EQ(outcome({lookup, "call", "execute"}), "serializable select end => rerun=read_before_call");

@@ -241,10 +241,12 @@ std::vector<SqlRow> StepSession::query(std::string_view statement, std::span<con
     in_transaction(
         [&](Transaction& own) { rows = own.step_sql().query(statement, parameters, std::exchange(unsent_, {})); });
   } catch (const SqlError& error) {
-    if (result_.kind != TransactionKind::writes && is_duplicate(error)) duplicates_.note_violation();
+    const bool cannot_be_repeated = state_ == State::spans_call && has_rows_;  // see admit_read()
+    const bool has_snapshot = result_.kind != TransactionKind::writes;
+    if (has_snapshot && is_duplicate(error) && !cannot_be_repeated) duplicates_.note_violation();
     throw;
   }
-  has_rows_ |= !rows.empty();
+  has_rows_ |= !rows.empty() && !shape_of(statement).only_reads();
   return rows;
 }
 
