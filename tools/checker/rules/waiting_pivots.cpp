@@ -29,12 +29,12 @@ void require_late_success(const Context& context, const WaitingPivot& wait) {
   for (const auto rival : wait.saga.steps()) {
     const auto ends_wait = [&](Graph::Node event) { return wins_with(graph, rival, event); };
     if (!wait.is_rival(rival) || std::ranges::none_of(graph.next(rival), ends_wait)) continue;
-    return context.add(
-        "QDR163", Severity::error, {wait.pivot, rival},
-        graph.label(rival) + " can end the wait of the pivot " + name + " while its result is on its way",
-        "add late_success to its or_waits: UNDONE if undo_late_" + contract::snake_case(name) +
-            " can reverse it, PARKED if an operator can, or IRREVERSIBLE, as for a payout",
-        {}, wait.saga.saga().name);
+    return context.add("QDR163", Severity::error, {wait.pivot, rival},
+                       graph.label(rival) + " can end the wait of the pivot " + name +
+                           " while its result is on its way, and no late_success says what happens then",
+                       "add late_success to its or_waits: UNDONE if undo_late_" + contract::snake_case(name) +
+                           " can reverse it, PARKED if an operator can, or IRREVERSIBLE, as for a payout",
+                       {}, wait.saga.saga().name);
   }
 }
 
