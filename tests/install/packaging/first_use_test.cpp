@@ -224,9 +224,9 @@ TEST_F(FirstUse, DevReportsABusyFolderABusyPortAndAnInvalidPort) {
 
 TEST_F(FirstUse, SubprojectKeepsTheBuildTypeAndBuildsOnlyWhatIsLinked) {
   bash(R"sh(
-    quadrille new project --example
-    sed -i "s|^find_package(quadrille.*|add_subdirectory($SOURCE quadrille)|" webshop/CMakeLists.txt
-    cmake -S webshop -B build -G Ninja -DQUADRILLE_TOOLS=ON -DQUADRILLE_FAULT_POINTS=ON
+    quadrille new project --template card
+    sed -i "s|^find_package(quadrille.*|add_subdirectory($SOURCE quadrille)|" cardshop/CMakeLists.txt
+    cmake -S cardshop -B build -G Ninja -DQUADRILLE_TOOLS=ON -DQUADRILLE_FAULT_POINTS=ON
     grep -x CMAKE_BUILD_TYPE:STRING= build/CMakeCache.txt
     ninja -C build -t commands all > commands
     grep -q quadrille_runtime commands

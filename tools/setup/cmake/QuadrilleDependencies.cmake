@@ -1,7 +1,7 @@
 # Finds the libraries that Quadrille uses, for its own build and for the installed quadrille-config.cmake.
 # A library's CMake package comes first, then pkg-config, and then CMake's find module.
 include_guard(GLOBAL)
-cmake_policy(VERSION 3.25)  # whatever version the including project asks for
+cmake_policy(VERSION 4.4)  # whatever version the including project asks for
 
 # Sets `result` to whether FOLDER has the host's C headers, although the compiler has a system root of its own.
 function(quadrille_is_outside_sysroot result folder)
@@ -176,6 +176,11 @@ macro(quadrille_find_dependencies purpose)
   quadrille_find(prometheus MODULE prometheus-cpp-core PACKAGES prometheus-cpp TARGETS prometheus-cpp::core)
   if(QUADRILLE_JEMALLOC)
     quadrille_find(jemalloc MODULE jemalloc PACKAGES jemalloc TARGETS jemalloc::jemalloc)
+  endif()
+  # For quadrille_local_providers(). A parent project does not see the targets that its subproject has imported.
+  if(NOT TARGET QuadrilleDep::local_provider)
+    add_library(QuadrilleDep::local_provider INTERFACE IMPORTED GLOBAL)
+    target_link_libraries(QuadrilleDep::local_provider INTERFACE QuadrilleDep::httplib nlohmann_json::nlohmann_json OpenSSL::Crypto)
   endif()
 
   if("${purpose}" STREQUAL "BUILD")
