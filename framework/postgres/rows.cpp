@@ -100,8 +100,10 @@ std::exception_ptr Rows::failure(const char* doing, Author author) const {
   if (succeeded() || PQresultStatus(result_.get()) == PGRES_PIPELINE_ABORTED) return {};
   const auto state = sqlstate();
   if (author != Author::framework && is_rejection()) {
-    const auto rejection = rejection_of(doing, std::string(state), PQresultErrorMessage(result_.get()));
-    if (author == Author::step_write) return std::make_exception_ptr(rejection);
+    // The text names step.execute, because only the errors of step.query can be caught.
+    const bool is_write = author == Author::step_write;
+    const auto rejection = rejection_of(is_write ? "run a statement of step.execute" : doing, std::string(state), PQresultErrorMessage(result_.get()));
+    if (is_write) return std::make_exception_ptr(rejection);
     const char* name = PQresultErrorField(result_.get(), PG_DIAG_CONSTRAINT_NAME);
     return std::make_exception_ptr(SqlError(rejection, std::string(state), name == nullptr ? "" : name));
   }

@@ -48,8 +48,8 @@ class StreamOrder {
   /// Whether the stream may pass its next message as an item. Only other items of its fan-out may be in its way.
   [[nodiscard]] bool may_pass_item(const StreamName& stream, std::uint64_t version, const PassedMessage& item) const;
   void note_passed_item(const StreamName& stream, std::uint64_t version, const PassedMessage& item);
-  /// Whether it has to wait for a message that is aside, or for a follower. One that waits only for items keeps its
-  /// place, or other sagas would pass it.
+  /// Whether it has to wait for a passed message that is no item, while the stream has a message aside. One that waits
+  /// only for items keeps its place, or other sagas would pass it.
   [[nodiscard]] bool follows_message_aside(const StreamName& stream, const MessageScope& scope) const;
   /// For a message that steps aside, or follows one.
   void note_passed_aside(const StreamName& stream, const PassedMessage& message);

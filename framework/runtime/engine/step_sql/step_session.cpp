@@ -214,11 +214,9 @@ void StepSession::admit(std::string_view statement) {
   if (reads || control_of(statement) != SqlControl::none) apply_resources();
 }
 
-// A step that has given a provider what its write has returned, such as a new id, would make another request if it ran
-// again. It goes on instead, unless check_reads() finds that it could lose an update.
+// A step that cannot be repeated goes on, unless check_reads() finds that it could lose an update.
 void StepSession::admit_read() {
-  const bool cannot_be_repeated = state_ == State::spans_call && has_rows_;
-  if (result_.kind != TransactionKind::writes || !cannot_be_repeated) return require(TransactionKind::reads);
+  if (result_.kind != TransactionKind::writes || can_be_repeated()) return require(TransactionKind::reads);
   late_read_ = std::max(late_read_, LateRead::is_last);
 }
 
@@ -241,12 +239,11 @@ std::vector<SqlRow> StepSession::query(std::string_view statement, std::span<con
     in_transaction(
         [&](Transaction& own) { rows = own.step_sql().query(statement, parameters, std::exchange(unsent_, {})); });
   } catch (const SqlError& error) {
-    const bool cannot_be_repeated = state_ == State::spans_call && has_rows_;  // see admit_read()
     const bool has_snapshot = result_.kind != TransactionKind::writes;
-    if (has_snapshot && is_duplicate(error) && !cannot_be_repeated) duplicates_.note_violation();
+    if (has_snapshot && is_duplicate(error) && can_be_repeated()) duplicates_.note_violation();
     throw;
   }
-  has_rows_ |= !rows.empty() && !shape_of(statement).only_reads();
+  has_returned_from_write_ |= !rows.empty() && !shape_of(statement).only_reads();
   return rows;
 }
 

@@ -98,6 +98,8 @@ class StepSession final : public StepDatabase {
   /// Precedes each statement. Ends the run if its transaction cannot take this one.
   void admit(std::string_view statement);
   void admit_read();
+  /// False if a call may have contained what a write has returned, such as a new id. Another run would get another one.
+  [[nodiscard]] bool can_be_repeated() const { return state_ != State::spans_call || !has_returned_from_write_; }
   /// Precedes a call and the end of a step. Ends the run if its statements may have missed another's change.
   void check_reads();
   /// Ends the run if the transaction has begun as a lesser kind.
@@ -126,9 +128,9 @@ class StepSession final : public StepDatabase {
   std::vector<SqlCommand> unsent_;
   LateRead late_read_ = LateRead::none;
   CaughtDuplicates duplicates_;
-  int ended_steps_ = 0;               ///< that have used SQL
-  bool has_unsent_end_ = false;       ///< of the last of these
-  bool has_rows_ = false;             ///< a statement has returned some
+  int ended_steps_ = 0;          ///< that have used SQL
+  bool has_unsent_end_ = false;  ///< of the last of these
+  bool has_returned_from_write_ = false;
   bool has_earlier_changes_ = false;  ///< which discard_changes() keeps
   bool has_failed_ = false;
   std::atomic<bool> calls_serially_ = false;
