@@ -352,6 +352,27 @@ TEST_F(TrackerTables, HostileTextsAreTexts) {
   EXPECT_EQ(everything().size(), 1U);
 }
 
+TEST_F(TrackerTables, AndThoseOfAParticipantAllHaveAReplicaIdentity) {
+  const auto without_identity = [this] {
+    postgres::Session session(pool_);
+    return session
+        .run_once(
+            "SELECT coalesce(string_agg(oid::regclass::text, ' '), '') FROM pg_class c WHERE relkind = 'r' AND "
+            "relnamespace::regnamespace::text ~ '^(quadrille|tracker)' AND relreplident <> 'f' AND NOT EXISTS (SELECT "
+            "FROM pg_index WHERE indrelid = c.oid AND (indisreplident OR indisprimary AND c.relreplident = 'd'))",
+            {})
+        .text(0, 0);
+  };
+  EXPECT_EQ(without_identity(), "");
+  postgres::Session older(pool_);
+  older.run_once("SELECT FROM quadrille.events", {});  // the database has a participant's tables too
+  older.run_once("ALTER TABLE tracker_1.position REPLICA IDENTITY DEFAULT", {});
+  older.commit();
+  ASSERT_EQ(without_identity(), "tracker_1.\"position\"");
+  EXPECT_EQ(prepare(pool_), 1);
+  EXPECT_EQ(without_identity(), "");
+}
+
 TEST_F(TrackerTables, NeitherAStartNorADropWaitsForABackup) {
   const auto unused = add_generation(pool_);
   {

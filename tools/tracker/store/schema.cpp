@@ -39,6 +39,11 @@ constexpr Statement find_unfinished{"find an unfinished generation",
 constexpr Statement set_served{"serve a generation", "UPDATE tracker.generation SET served = (number = $1::integer)"};
 constexpr Statement forget{"delete a generation", "DELETE FROM tracker.generation WHERE number = $1::integer"};
 
+constexpr Statement find_unidentified{"check a replica identity",
+                                      "SELECT FROM pg_class WHERE oid = to_regclass($1) AND relreplident <> 'f'"};
+// The table has one row and no key. Under a publication, PostgreSQL would refuse to update it.
+constexpr const char* identify_position = "ALTER TABLE %.position REPLICA IDENTITY FULL";
+
 // Times are microseconds since 1970. `summary` is the line of the list as JSON. Ids and keys are compared byte by byte,
 // so that an index finds how they begin whatever the database's language is.
 constexpr const char* tables[] = {
@@ -61,6 +66,7 @@ constexpr const char* tables[] = {
     "NULL DEFAULT 0, PRIMARY KEY (participant, event))",
     "CREATE TABLE %.position (sequence bigint NOT NULL, stream_created text NOT NULL, published bigint NOT NULL "
     "DEFAULT 0)",
+    identify_position,
     "INSERT INTO %.position VALUES (0, '')",
 };
 
@@ -105,6 +111,7 @@ void add_columns(Session& session) {
     add_column(session, schema + ".position", "published", "bigint NOT NULL DEFAULT 0");
     add_column(session, schema + ".passed", "latest", "bigint NOT NULL DEFAULT 0");
     if (session.run(find_column, {schema + ".saga", "cause"}).empty()) run_in(session, schema, later_tables);
+    if (!session.run(find_unidentified, {schema + ".position"}).empty()) run_in(session, schema, {&identify_position, 1});
   }
 }
 
