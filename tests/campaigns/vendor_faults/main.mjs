@@ -15,7 +15,7 @@ const below = randomIntegers(`${seed}/${name}`);
 const orders = Array.from({length: Number(sagas)}, (_, index) => ({
   order_id: `o${index}`, account: ['empty', 'pays-later', 'fails-later'][below(6)] ?? 'ada',
   item: below(4) === 0 ? 'lamp' : 'book', cents: 1 + below(9999),
-}));
+})).map((order) => ({...order, card: order.account}));
 const tokenFile = join(folder, 'token');
 const keyFile = join(folder, 'webhook-key');
 const webhooks = new Webhooks(keyFile, (request) => post(shop, 'payment', '/bank', request, [200]));

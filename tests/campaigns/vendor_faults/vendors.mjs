@@ -27,7 +27,10 @@ export const vendors = {
     read: ({path, headers, text}) => {
       const form = new URLSearchParams(text);
       const key = headers['idempotency-key'];
+      if (headers['stripe-version'] !== '2025-11-17.clover') throw new Error('the mock knows only one API version');
       if (path === '/v1/refunds') return {key, refunds: form.get('payment_intent')};
+      if (!form.has('payment_method_types[0]')) throw new Error('automatic payment methods exclude error_on_requires_action');
+      if (!form.get('customer')) throw new Error('a saved card needs its customer');
       return {key, order: form.get('metadata[order]'), card: form.get('payment_method'), cents: Number(form.get('amount'))};
     },
     accepted: (id, isPending) => [200, {id, status: !isPending ? 'succeeded' : id.startsWith('refund') ? 'pending' : 'processing'}],
@@ -38,7 +41,9 @@ export const vendors = {
   adyen: {
     token: ({headers}) => headers['x-api-key'],
     read: ({path, headers, text}) => {
-      const {reference, amount, paymentMethod} = JSON.parse(text);
+      const {reference, amount, paymentMethod, shopperReference, shopperInteraction, recurringProcessingModel} = JSON.parse(text);
+      const isTokenPayment = paymentMethod?.type === 'scheme' && shopperReference && shopperInteraction === 'ContAuth' && recurringProcessingModel;
+      if (paymentMethod && !isTokenPayment) throw new Error('a stored card needs its type, its shopper and the kind of payment');
       const refunds = path.match(/^\/payments\/(\w+)\/refunds$/)?.[1];
       return {key: headers['idempotency-key'], order: reference, card: paymentMethod?.storedPaymentMethodId, cents: amount.value, refunds};
     },

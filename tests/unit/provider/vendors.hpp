@@ -30,14 +30,19 @@ struct Stripe : steps::Payment {
     const bool has_failed = status == "failed" || status == "canceled" || status == "requires_payment_method";
     return has_failed && !response.path.ends_with("/cancel") ? Verdict::declined : Verdict::by_status;
   }
-  quadrille::Provider bank{
-      "bank", {.keeps_keys = std::chrono::hours(24), .judge = judge, .retry_header = "Stripe-Should-Retry"}};
+  quadrille::Provider bank{"bank",
+                           {.keeps_keys = std::chrono::hours(24),
+                            .headers = {{"Stripe-Version", "2025-11-17.clover"}},
+                            .judge = judge,
+                            .retry_header = "Stripe-Should-Retry"}};
 
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
     const auto payment = bank.post_form(step, "/v1/payment_intents",
                                         {{"amount", order.cents()},
                                          {"currency", "eur"},
-                                         {"payment_method", order.account()},
+                                         {"customer", order.account()},
+                                         {"payment_method", order.card()},
+                                         {"payment_method_types", nlohmann::json::array({"card"})},
                                          {"confirm", true},
                                          {"error_on_requires_action", true},
                                          {"metadata", {{"order", order.order_id()}}}});
@@ -84,7 +89,10 @@ struct Adyen : steps::Payment {
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
     auto request = request_for(order);
     request["returnUrl"] = "https://shop.example/checkout";
-    request["paymentMethod"]["storedPaymentMethodId"] = order.account();
+    request["paymentMethod"] = {{"type", "scheme"}, {"storedPaymentMethodId", order.card()}};
+    request["shopperReference"] = order.account();
+    request["shopperInteraction"] = "ContAuth";
+    request["recurringProcessingModel"] = "CardOnFile";
     const auto payment = bank.post(step, "/payments", request);
     if (payment.is_declined()) return step.refuse<PaymentDeclined>(payment.text("refusalReason"));
     auto pending = pending_as(order, payment.text("pspReference"));
@@ -131,7 +139,7 @@ struct PayPal : steps::Payment {
     const auto payment = bank.post(step, "/v2/checkout/orders",
                                    {{"intent", "CAPTURE"},
                                     {"purchase_units", nlohmann::json::array({unit})},
-                                    {"payment_source", {{"paypal", {{"vault_id", order.account()}}}}}},
+                                    {"payment_source", {{"paypal", {{"vault_id", order.card()}}}}}},
                                    {.headers = {{"Prefer", "return=representation"}}});
     if (payment.is_declined()) return step.refuse<PaymentDeclined>("the payment was declined");
     auto pending = pending_as(order, payment.text("purchase_units.0.payments.captures.0.id"));
@@ -169,7 +177,7 @@ struct Square : steps::Payment {
   static nlohmann::json money(std::uint32_t cents) { return {{"amount", cents}, {"currency", "EUR"}}; }
   ChargeResult charge(const OrderPlaced& order, Step& step) override {
     const auto payment = bank.post(step, "/v2/payments",
-                                   {{"source_id", order.account()},
+                                   {{"source_id", order.card()},
                                     {"customer_id", order.account()},
                                     {"reference_id", order.order_id()},
                                     {"amount_money", money(order.cents())}});
