@@ -85,7 +85,7 @@ groups:
         annotations:
           summary: "the {{ $labels.check }} check of {{ $labels.participant }} fails"
           description: >-
-            `quadrille status` and /ready give the cause. For the checks topology and stream, run `quadrille recover`.
+            `quadrille status` and the log give the cause. For the checks topology and stream, run `quadrille recover`.
   - name: participants
     rules:
       - alert: WebhooksAtRisk
@@ -130,7 +130,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.participant }} cannot renew its leases"
           description: >-
-            PostgreSQL does not respond in time, and the instance handles no messages until it does. /ready gives the cause. After
+            PostgreSQL does not respond in time, and the instance handles no messages until it does. Its log has the cause. After
             a restore, run `quadrille migrate --participant {{ $labels.participant }}` before starting the service.
   - name: transport
     rules:

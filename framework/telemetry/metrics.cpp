@@ -107,7 +107,7 @@ const std::map<Gauge, Description>& gauges() {
       {Gauge::recent_crashes,
        {"recent_crashes", "Processes of this participant that ended without an orderly stop in the last 10 minutes."}},
       {Gauge::health_check_failing,
-       {"health_check_failing", "1 while a health check fails; /ready gives the cause.", {"check"}}},
+       {"health_check_failing", "1 while a health check fails; the log gives the cause.", {"check"}}},
       {Gauge::webhooks_at_risk, {"webhooks_at_risk", "1 while the health check webhooks fails."}},
       {Gauge::lanes_held, {"lanes_held", "Partitions leased by this instance."}},
       {Gauge::relay_leader, {"relay_leader", "1 if this instance runs the participant's active relay."}},

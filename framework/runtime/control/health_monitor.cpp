@@ -7,6 +7,7 @@
 
 #include <array>
 #include <cstdlib>
+#include <format>
 
 namespace quadrille::runtime {
 namespace {
@@ -141,6 +142,22 @@ void HealthMonitor::run() {
   } catch (const std::exception& error) {
     report("database", error.what());
     outbox_ = timers_ = {};
+  }
+  if (engine_ != nullptr) log_causes(engine_->context().log);
+}
+
+void HealthMonitor::log_causes(const telemetry::Log& log) {
+  constexpr std::chrono::seconds between_lines{10};  // a cause with a count or a duration keeps changing
+  const auto now = std::chrono::steady_clock::now();
+  for (const auto& [check, cause] : readiness().reasons) {
+    if (cause == "ok") {
+      if (logged_.erase(check) > 0) log.info(std::format("health check {} passes again", check));
+      continue;
+    }
+    const auto [last, is_new] = logged_.try_emplace(check);
+    if (!is_new && (last->second.cause == cause || now < last->second.at + between_lines)) continue;
+    last->second = {cause, now};
+    log.warn(std::format("health check {} fails: {}", check, cause));
   }
 }
 

@@ -5,6 +5,7 @@
 #include "ports/store.hpp"
 #include "runtime/fencing/lease_keeper.hpp"
 #include "telemetry/heartbeats.hpp"
+#include "telemetry/log.hpp"
 
 #include <atomic>
 #include <mutex>
@@ -28,8 +29,8 @@ class StallDetector {
   std::chrono::steady_clock::time_point since_;
 };
 
-/// Decides whether an instance is healthy. /ready, /metrics, `quadrille status` and the console all show its verdict.
-/// Thread-safe.
+/// Decides whether an instance is healthy. /ready and /metrics name its failing checks. Their causes go to the log,
+/// `quadrille status` and the console. Thread-safe.
 class HealthMonitor {
  public:
   HealthMonitor(Store& store, const Broker& broker, const LeaseKeeper& leases, const telemetry::Heartbeats& heartbeats,
@@ -49,6 +50,7 @@ class HealthMonitor {
  private:
   void run();
   void sample();
+  void log_causes(const telemetry::Log& log);
 
   Store& store_;
   const Broker& broker_;
@@ -62,6 +64,11 @@ class HealthMonitor {
   std::atomic<bool> takes_requests_ = false;
   mutable std::mutex mutex_;
   std::map<std::string, std::string> causes_;
+  struct Logged {
+    std::string cause;
+    std::chrono::steady_clock::time_point at;
+  };
+  std::map<std::string, Logged> logged_;  ///< by failing check; belongs to the task
   Recurring task_;
 };
 

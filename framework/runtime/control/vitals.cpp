@@ -57,7 +57,11 @@ void Vitals::serve(http::HttpServer& server) {
   server.probe("/live", [this](const Request&) { return answer(live(), "live"); });
   server.probe("/ready", [this, &server](const Request&) {
     if (server.is_draining()) return answer({false, {{"shutdown", "the instance is stopping"}}}, "ready");
-    return answer(ready(probe_database()), "ready");
+    auto state = ready(probe_database());
+    // Clients can reach this port, and a cause may quote another's data.
+    for (auto& [check, cause] : state.reasons)
+      if (cause != "ok") cause = "failing";
+    return answer(std::move(state), "ready");
   });
   server.probe("/metrics", [this](const Request&) {
     return Response{200, exposed_.page(), "text/plain; version=0.0.4; charset=utf-8", {}};

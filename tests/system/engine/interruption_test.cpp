@@ -216,7 +216,7 @@ TEST_F(Interruption, SignalFromOutsideBlamesNobodyAndLongWaitsAreReported) {
   const auto is_reported = [&](int status, const std::string& text) {
     return eventually([&] {
       const auto ready = httplib::Client("http://" + system_->http("till")).Get("/ready");
-      return ready && ready->status == status && ready->body.find(text) != std::string::npos;
+      return ready && ready->status == status && content(system_->log("till")).contains(text);
     });
   };
   restart_after(6, "10 min");

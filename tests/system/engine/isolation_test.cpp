@@ -104,7 +104,8 @@ TEST_F(Isolation, InstanceThatCannotCommitIsNotReady) {
     const auto answer = httplib::Client("http://" + system_->http("till")).Get("/ready");
     return answer && answer->status == status && answer->body.find(text) != std::string::npos;
   };
-  EXPECT_TRUE(eventually([&] { return ready(503, "no_space"); }));
+  EXPECT_TRUE(eventually([&] { return ready(503, "failing"); }));
+  EXPECT_FALSE(ready(503, "no_space")) << "clients can reach that port";
   sql("ALTER TABLE quadrille.applied DROP CONSTRAINT no_space");
   EXPECT_TRUE(charged(1));
   EXPECT_TRUE(eventually([&] { return ready(200, "ready"); }));

@@ -50,13 +50,15 @@ TEST_F(Interfaces, HealthNamesAMissingExternalStreamAndImportsFollowItsSuccessor
       return answer && json::parse(answer->body).value("imports", "").starts_with(text);
     });
   };
-  ASSERT_TRUE(reports("cannot import store.events"));
+  ASSERT_TRUE(reports("failing"));
+  ASSERT_TRUE(eventually(
+      [&] { return content(system_->log("billing")).contains("imports fails: cannot import store.events"); }));
   store_publishes("basket.bought", 1);
   ASSERT_TRUE(records("billing", "Billed", 1));
   ASSERT_TRUE(reports("ok"));
 
   ASSERT_TRUE(store_->request({"$JS.API.STREAM.DELETE.STORE", {}, ""}, 60s));
-  ASSERT_TRUE(reports("cannot import store.events"));
+  ASSERT_TRUE(reports("failing"));
   ASSERT_TRUE(store_->request({"$JS.API.STREAM.CREATE.SHOP", {}, R"({"name": "SHOP", "subjects": ["store.>"]})"}, 60s));
   store_publishes("basket.bought", 2);
   EXPECT_TRUE(records("billing", "Billed", 2));

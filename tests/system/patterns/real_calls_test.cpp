@@ -240,7 +240,7 @@ TEST_F(RealCalls, PageOfLargeRejectedEventsHidesNoLaterOne) {
   ASSERT_TRUE(records("baskets", "StepStuck", 100)) << "the limit of such reports";
   EXPECT_TRUE(eventually([&] {
     const auto ready = httplib::Client("http://" + system_->http("baskets")).Get("/ready");
-    return ready && ready->status == 503 && ready->body.find("cannot be published") != std::string::npos;
+    return ready && ready->status == 503 && json::parse(ready->body).value("outbox", "") == "failing";
   }));
   config["max_msg_size"] = 50'000;
   store_api("UPDATE.EVT", config);
@@ -257,7 +257,7 @@ TEST_F(RealCalls, OneRejectedEventLeavesAnInstanceReady) {
   EXPECT_TRUE(records("baskets", "StepStuck", 1));
   EXPECT_TRUE(eventually([&] {
     const auto ready = httplib::Client("http://" + system_->http("baskets")).Get("/ready");
-    return ready && ready->status == 200 && ready->body.find("cannot be published") != std::string::npos;
+    return ready && ready->status == 200 && json::parse(ready->body).value("outbox", "") == "failing";
   }));
   config["max_msg_size"] = -1;
   store_api("UPDATE.EVT", config);

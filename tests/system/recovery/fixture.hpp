@@ -8,6 +8,8 @@
 #include <gmock/gmock.h>
 #include <nlohmann/json.hpp>
 
+#include <sstream>
+
 namespace quadrille {
 
 using ::testing::HasSubstr;
@@ -93,8 +95,16 @@ class RecoveryFixture : public TicketSystem {
     const auto response = client.Get(path);
     return response ? *response : httplib::Response();
   }
+  /// The log gives the cause of a failing health check, and /ready does not.
   bool reports(const std::string& participant, const std::string& cause) {
-    return in_time([&] { return get(participant, "/ready").body.find(cause) != std::string::npos; });
+    const auto has_cause = [&] {
+      std::istringstream lines(content(system_->log(participant)));
+      for (std::string line; std::getline(lines, line);)
+        if (line.contains(participant == "tracker" ? "projection paused" : "health check") && line.contains(cause))
+          return true;
+      return false;
+    };
+    return in_time(has_cause) && !get(participant, "/ready").body.contains(cause);
   }
 };
 

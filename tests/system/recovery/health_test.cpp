@@ -11,11 +11,14 @@ class Health : public RecoveryFixture {
   Health() { setenv("QUADRILLE_FAULT_STALL_SECONDS", "4", 1); }
   ~Health() override { unsetenv("QUADRILLE_FAULT_STALL_SECONDS"); }
 
-  /// Expects the cause in /ready, in the alert's metric and in `quadrille status`.
+  /// Expects the check in /ready and in the alert's metric, and the cause in the log and in `quadrille status`.
   void expect_failing(const std::string& check, const std::string& cause, int ready) {
     SCOPED_TRACE(check);
     ASSERT_TRUE(reports("till", cause)) << get("till", "/ready").body;
-    EXPECT_TRUE(in_time([&] { return get("till", "/ready").status == ready; }));
+    EXPECT_TRUE(in_time([&] {
+      const auto answer = get("till", "/ready");
+      return answer.status == ready && nlohmann::json::parse(answer.body).value(check, "") == "failing";
+    }));
     EXPECT_TRUE(in_time([&] { return metric("health_check_failing", check) == 1; }));
     if (check == "broker") return;  // the command needs it
     EXPECT_TRUE(in_time([&] {
@@ -148,13 +151,13 @@ TEST_F(Health, TakesOrdersWhileNatsHangsOrIsAwayButDoesNotStartWithoutIt) {
   ::kill(system_->nats().pid(), SIGSTOP);
   send("Open", "a");
   httplib::Response ready;
-  const auto shows = [&](const char* cause) { return ready.body.find(cause) != std::string::npos; };
+  const auto fails = [&](const char* check) { return nlohmann::json::parse(ready.body).value(check, "") == "failing"; };
   EXPECT_TRUE(in_time([&] {
     ready = get("till", "/ready");
-    return shows("NATS has not confirmed it") || shows("NATS is unreachable");
+    return fails("outbox") || fails("broker");
   }));
   // With the short patience of this test, a busy machine can fail other checks too.
-  EXPECT_TRUE(ready.status == 200 || shows("the relay is blocked") || shows("could not be renewed")) << ready.body;
+  EXPECT_TRUE(ready.status == 200 || fails("relay") || fails("leases")) << ready.body;
   system_->nats().kill();
   expect_failing("broker", "NATS is unreachable", 200);
   order(1);

@@ -149,7 +149,7 @@ TEST(Vitals, AnswersWith503AndTheReasonWhenALoopHangsOrLeasesAreLost) {
   while (ready->status == 200 && std::chrono::steady_clock::now() < end) ready = client.Get("/ready");
   EXPECT_EQ(ready->status, 503);
   EXPECT_EQ(nlohmann::json::parse(ready->body)["status"], "not ready");
-  EXPECT_EQ(nlohmann::json::parse(ready->body)["leases"], "leases could not be renewed in time");
+  EXPECT_EQ(nlohmann::json::parse(ready->body)["leases"], "failing");
   EXPECT_EQ(nlohmann::json::parse(ready->body)["database"], "ok");
 }
 

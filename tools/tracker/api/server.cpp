@@ -216,7 +216,7 @@ void Server::route_health() {
               if (!progress.database && progress.failure.empty())
                 return http::problem(503, "Not ready", "the tracker is connecting to its database and to NATS");
               if (progress.database && !progress.failure.empty())
-                return http::problem(503, "Not ready", progress.failure);
+                return http::problem(503, "Not ready", "the projection is paused; the log has the cause");
               return http::problem(
                   503, "Not ready",
                   std::string(progress.database ? "the broker" : "the database") + " does not respond");
