@@ -25,7 +25,7 @@ x-service: &service
 
 x-service-environment: &service-environment
   QUADRILLE_HTTP: 0.0.0.0:8080
-  QUADRILLE_HTTP_CALLER: none  # the ports are published only on loopback
+  QUADRILLE_HTTP_CALLER: X-User  # no proxy sets it, so the ports are published only on loopback
   QUADRILLE_REPLICAS: "3"
   QUADRILLE_LOG_FORMAT: json
 

@@ -169,8 +169,7 @@ void refuse_start_by_tool() {
 
 }  // namespace
 
-Edge app::with_routes(const Participant& participant, Edge edge, const std::string& http_caller) {
-  if (!http_caller.empty() && http_caller != runtime::no_caller) edge.note_caller_header();
+Edge app::with_routes(const Participant& participant, Edge edge) {
   if (const auto* routes = dynamic_cast<const Routes*>(&participant)) routes->add_routes(edge);
   return edge;
 }

@@ -17,7 +17,7 @@ class Host : public runtime::Stopper {
 };
 
 /// `edge` with the routes that a participant in the short C++ form adds itself.
-[[nodiscard]] Edge with_routes(const Participant& participant, Edge edge, const std::string& http_caller = {});
+[[nodiscard]] Edge with_routes(const Participant& participant, Edge edge);
 
 /// Runs the participant until its host asks it to stop. Starts it again after an Error(retry), and throws other errors.
 void serve(Participant& participant, const Edge& edge, const runtime::Settings& settings, const telemetry::Log& log,

@@ -138,7 +138,7 @@ int app::run_participant(int argc, char** argv, Participant& participant, const 
   const telemetry::Log log(name, settings.log_level, settings.log_format);
   ProcessHost host(signals, log);
   try {
-    app::serve(participant, app::with_routes(participant, edge, settings.http_caller), settings, log, host);
+    app::serve(participant, app::with_routes(participant, edge), settings, log, host);
     return host.has_failed() ? set_up_is_wrong : 0;
   } catch (const std::exception& error) {
     log.error(error.what());

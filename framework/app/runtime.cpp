@@ -54,7 +54,7 @@ struct Runtime::Impl final : app::Host {
        const std::multimap<std::string, std::string>& values, Edge its_edge)
       : participant(its_participant),
         settings(library_settings(name, object, values)),
-        edge(app::with_routes(its_participant, std::move(its_edge), settings.http_caller)) {}
+        edge(app::with_routes(its_participant, std::move(its_edge))) {}
 
   template <class Change>
   void update(const Change& change) {

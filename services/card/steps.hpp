@@ -19,8 +19,7 @@ struct Order : steps::Order {
     edge.command<CancelOrder>("/orders/cancel", "RequestCancel");
     edge.list<OrdersOf, OrderRow>(
         "/orders", "SELECT order_id, cents, status, reason FROM orders WHERE account = $1 ORDER BY number DESC");
-    if (!edge.knows_callers()) return;
-    // Behind a proxy that names the customer, she orders on her own account, and reaches only her own orders.
+    // A customer orders on her own account, and reaches only her own orders.
     edge.caller_field<PlaceOrder>("account");
     edge.caller_field<OrdersOf>("account");
     edge.access<Folded>(

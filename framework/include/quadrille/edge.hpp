@@ -25,21 +25,21 @@ struct Webhook {
   };
 };
 
-/// For NoticeOptions::id: the provider sends no value that identifies a delivery, so each delivery is new.
+/// For NoticeOptions::id: the provider sends no id, so each delivery is new.
 inline constexpr const char* no_id = "(no id)";
 
 /// Which of a provider's webhooks a step gets, and how they are read. A place is a dotted path in the JSON body or form,
 /// such as "data.object.id" or "items.0.id", or "header:Name". A `*` in place of an index makes each element of that
 /// array a notice.
 struct NoticeOptions {
-  std::string id{};    ///< place of the value that identifies a repeated delivery, or quadrille::no_id. Required.
+  std::string id{};    ///< place of the delivery's or the payment's id, or quadrille::no_id. Required.
   std::string data{};  ///< path of the object with the command's fields; default: the whole body
   /// Checks the signature before anything else; see quadrille/signature.hpp. False is answered with 401. Required.
   std::function<bool(const Webhook::Request&)> verify{};
   /// Places and their values, such as `{{"type", "payment.succeeded"}}`. Each place must have one of its values.
   std::multimap<std::string, std::string> when{};
   std::chrono::seconds keep = std::chrono::hours(24);  ///< how long an early notice waits for its saga
-  /// For a notice that brings no money, such as that of a failure: if its saga cannot take it, it is not parked.
+  /// For a step without a reader, whose notices bring no money: if its saga cannot take one, it is not parked.
   bool may_be_dropped = false;
 };
 
@@ -100,22 +100,21 @@ class Edge {
     callers_.fields[Message::descriptor()] = std::move(name);
   }
 
-  /// Only a caller for whom `allows(caller, state)` is true can see an aggregate that has events, or send it commands.
-  /// The others get 404. Lists and webhooks are not affected. It needs the setting `http-caller`.
+  /// Only a caller for whom `allows(caller, state)` or `allows(caller, key, state)` is true can see an aggregate, or send
+  /// it commands. The others get 404, also if `allows` throws. An aggregate without events has the empty state, which
+  /// only a command that starts a saga and has a caller_field() skips. Lists and webhooks are not affected. It needs
+  /// the setting `http-caller`.
   template <class AggregateType, class Allows>
   void access(Allows allows) {
     callers_.allows = on_state<AggregateType>(std::move(allows));
   }
 
-  /// The same for the command at `path`, in place of that rule. A command that continues a saga needs it, because the
-  /// customer who may see a withdrawal must not thereby approve it. The saga's `cancel` command does not.
+  /// The same for the command at `path`, in place of that rule. It is always asked. A command that continues a saga
+  /// needs it, because the customer who may see a withdrawal must not thereby approve it. A `cancel` command does not.
   template <class AggregateType, class Allows>
   void access(std::string path, Allows allows) {
     callers_.allows_at[std::move(path)] = on_state<AggregateType>(std::move(allows));
   }
-
-  /// Whether the setting `http-caller` names a header. It lets a program run without its proxy during development.
-  [[nodiscard]] bool knows_callers() const { return knows_callers_; }
 
   /// Any caller may use the routes at `path`, unless access() refuses them. With the setting `http-caller`, a route needs
   /// this, caller_field() or access(), or the service does not start.
@@ -173,14 +172,18 @@ class Edge {
   /// What depends on the caller's identity.
   struct Callers {
     std::map<const google::protobuf::Descriptor*, std::string> fields;
-    using Rule = std::function<bool(const std::string& caller, const Aggregate&)>;
+    using Rule = std::function<bool(const std::string& caller, const std::string& key, const Aggregate&)>;
     Rule allows;
     std::map<std::string, Rule> allows_at;  ///< by the path of a command
     std::set<std::string> open_paths;
   };
   [[nodiscard]] const std::vector<NoticeRoute>& notices() const { return notices_; }
   [[nodiscard]] const Callers& callers() const { return callers_; }
-  void note_caller_header() { knows_callers_ = true; }
+  template <bool exists = false>
+  [[nodiscard]] bool knows_callers() const {
+    static_assert(exists, "access rules always apply: delete the line with knows_callers(); `quadrille dev` supplies a caller");
+    return exists;
+  }
   /// @endcond
   [[nodiscard]] const std::vector<CommandRoute>& commands() const { return commands_; }
   [[nodiscard]] const std::vector<ViewRoute>& views() const { return views_; }
@@ -191,8 +194,12 @@ class Edge {
  private:
   template <class AggregateType, class Allows>
   static Callers::Rule on_state(Allows allows) {
-    return [allows](const std::string& caller, const Aggregate& aggregate) -> bool {
-      return allows(caller, static_cast<const AggregateType&>(aggregate).state());
+    return [allows](const std::string& caller, [[maybe_unused]] const std::string& key, const Aggregate& aggregate) -> bool {
+      const auto& state = static_cast<const AggregateType&>(aggregate).state();
+      if constexpr (std::is_invocable_v<const Allows&, const std::string&, decltype(state)>)
+        return allows(caller, state);
+      else
+        return allows(caller, key, state);
     };
   }
 
@@ -213,7 +220,6 @@ class Edge {
   EndEvents end_events_;
   std::vector<NoticeRoute> notices_;
   Callers callers_;
-  bool knows_callers_ = false;
 };
 
 }  // namespace quadrille

@@ -6,12 +6,35 @@
 #include <algorithm>
 
 namespace quadrille::runtime {
+namespace {
+
+constexpr const char* dev_header = "X-User";
+
+bool uses_identity(const Edge& edge) {
+  const auto& declared = edge.callers();
+  const bool has_rules = declared.allows != nullptr || !declared.allows_at.empty();
+  return has_rules || !declared.fields.empty() || std::ranges::any_of(edge.views(), &Edge::ViewRoute::needs_caller);
+}
+
+std::string header_of(const std::string& setting) { return setting == no_caller ? "" : setting; }
+
+bool starts_saga(const Part& part, const Edge::CommandRoute& route) {
+  return std::ranges::any_of(part.step(route.step).declared->emits(),
+                             [&](const auto& event) { return part.event_type(event).has_role(v1::SagaRole::START); });
+}
+
+}  // namespace
 
 bool is_short_ascii(const std::string& name) {
   constexpr std::size_t max_length = 255;
   return !name.empty() && name.size() <= max_length &&
          std::ranges::all_of(name, [](char c) { return c >= 0x20 && c < 0x7f; });
 }
+
+Callers::Callers(const Edge& edge, const std::string& header, const std::string& dev_caller)
+    : edge_(edge),
+      dev_caller_(header.empty() && uses_identity(edge) ? dev_caller : ""),
+      header_(dev_caller_.empty() ? header_of(header) : dev_header) {}
 
 void Callers::require_closed_routes(const Part& part) const {
   if (header_.empty()) return;
@@ -28,15 +51,12 @@ void Callers::require_closed_routes(const Part& part) const {
   const bool has_access = declared.allows != nullptr;
   for (const auto& route : edge_.commands()) {
     const auto& type = *route.make()->GetDescriptor();
-    // A new aggregate has no state for `access`, so a customer could order on another's account.
-    const bool starts_saga = std::ranges::any_of(part.step(route.step).declared->emits(), [&](const auto& event) {
-      return part.event_type(event).has_role(v1::SagaRole::START);
-    });
     const auto& step = *part.step(route.step).declared;
     const bool has_field = declared.fields.contains(&type);
     const bool has_own_access = declared.allows_at.contains(route.path);
-    if (starts_saga)
-      require(has_field, route.path, field_line(type));
+    if (starts_saga(part,
+                    route))  // the general rule does not see the command, so a customer could name another's account
+      require(has_field || has_own_access, route.path, field_line(type));
     else if (step.cancels)  // the caller's name in a cancellation does not show that the order is hers
       require(has_own_access || has_access, route.path, access_line);
     else if (!step.continues.empty())  // who may see a withdrawal must not thereby approve it
@@ -51,17 +71,16 @@ void Callers::require_closed_routes(const Part& part) const {
             query == nullptr ? "a query message with a caller_field" : field_line(*query));
   }
   if (!lines.empty())
-    throw Error(Disposition::stop,
-                "with --http-caller, each route says who may use it; add to routes() of " + part.name() + ":" + lines);
+    throw Error(Disposition::stop, "once callers are identified, each route says who may use it; add to routes() of " +
+                                       part.name() + ":" + lines);
 }
 
 void Callers::check_declarations() const {
   const auto& [fields, allows, allows_at, open_paths] = edge_.callers();
-  const bool has_own_views = std::ranges::any_of(edge_.views(), &Edge::ViewRoute::needs_caller);
-  const bool uses_identity = !fields.empty() || has_own_views || allows || !allows_at.empty();
-  if (uses_identity && header_.empty())
+  if (uses_identity(edge_) && header_.empty())
     throw Error(Disposition::stop,
-                "the routes use the caller's identity; set --http-caller to the header in which your proxy names it");
+                "the routes have access rules; set --http-caller to the header in which your proxy names the caller, "
+                "and remove a QUADRILLE_HTTP_CALLER=none, which overrides the settings file");
   for (const auto& [path, rule] : allows_at)
     if (!std::ranges::contains(edge_.commands(), path, &Edge::CommandRoute::path))
       throw Error(Disposition::stop, "access(\"" + path + "\"): name the path of a command route");
@@ -85,8 +104,15 @@ std::optional<http::Response> Callers::check(const http::Request& request) const
       "The reverse proxy must name the caller in the header " + header_ + " (at most 255 printable ASCII characters).");
 }
 
-std::string Callers::of(const http::Request& request) const {
-  return header_.empty() ? "" : request.header(lower_case(header_));
+std::string Callers::of(const http::Request& request, const std::string& claimed) const {
+  auto caller = header_.empty() ? "" : request.header(lower_case(header_));
+  if (!caller.empty() || dev_caller_.empty()) return caller;
+  return is_short_ascii(claimed) ? claimed : dev_caller_;
+}
+
+std::string Callers::of(const http::Request& request, const google::protobuf::Message& command) const {
+  const auto* field = command.GetDescriptor()->FindFieldByName(field_of(*command.GetDescriptor()));
+  return of(request, field == nullptr ? "" : command.GetReflection()->GetString(command, field));
 }
 
 std::string Callers::field_of(const google::protobuf::Descriptor& type) const {
@@ -104,16 +130,20 @@ std::optional<std::string> Callers::fill(const std::string& caller, google::prot
   return std::nullopt;
 }
 
-std::function<bool(const Aggregate&)> Callers::access_of(const std::string& caller) const {
-  if (!edge_.callers().allows) return {};
-  return std::bind_front(std::cref(edge_.callers().allows), caller);
+Access Callers::access_of(std::string caller) const {
+  const auto& general = edge_.callers().allows;
+  return {.rule = general ? &general : nullptr, .caller = std::move(caller)};
 }
 
-std::function<bool(const Aggregate&)> Callers::access_of(const std::string& caller,
-                                                         const Edge::CommandRoute& route) const {
-  const auto own = edge_.callers().allows_at.find(route.path);
-  if (own == edge_.callers().allows_at.end()) return access_of(caller);
-  return std::bind_front(std::cref(own->second), caller);
+Access Callers::access_of(std::string caller, const Edge::CommandRoute& route, const Part& part) const {
+  const auto& declared = edge_.callers();
+  if (const auto own = declared.allows_at.find(route.path); own != declared.allows_at.end())
+    return {.rule = &own->second, .caller = std::move(caller)};
+  auto access = access_of(std::move(caller));
+  // The caller field makes the new aggregate the caller's own.
+  access.may_create =
+      access.has_rule() && starts_saga(part, route) && declared.fields.contains(route.make()->GetDescriptor());
+  return access;
 }
 
 }  // namespace quadrille::runtime

@@ -287,8 +287,8 @@ http::Response CommandJob::refusal_without_open_wait() const {
 }
 
 void CommandJob::decide(UnitOfWork& unit) const {
-  if (const auto* aggregate = request_.may_access ? unit.state(about.key) : nullptr;
-      aggregate != nullptr && !request_.may_access(*aggregate))
+  const auto& access = request_.access;
+  if (access.has_rule() && !access.ask(context_.part, about.key, unit.state(about.key)).value_or(false))
     throw Error(Disposition::park, "the caller has no access to this aggregate");
   // A command that has made a call has passed this check before, and runs to its outcome.
   is_stale_ = request_.if_match && !matches_version(*request_.if_match, unit.version(about.key)) &&
@@ -305,7 +305,7 @@ void CommandJob::record(JobRows& rows) {
     } else if (result.failure() != nullptr && !has_open_call()) {
       close_for_good(calls.records, rows.now);
     }
-  } else if (!about.is_notice && !request_.may_access) {
+  } else if (!about.is_notice && !request_.access.has_rule()) {
     // A refused notice may be kept for another try, and a caller's access is only checked after the commit.
     record_refusal(rows.transaction, rows.now);
   }

@@ -100,10 +100,10 @@ std::variant<CommandRequest, http::Response> parse_command_request(const Edge::C
         "Send a new unique value (a UUID; at most 255 printable ASCII characters) with each new request and the "
         "same one when repeating it.");
   if (auto refusal = callers.check(request)) return *refusal;
-  // Neither caller nor key contains a line break.
-  const auto caller = callers.of(request);
-  const auto scope = caller.empty() ? "" : caller + "\n";
   auto error = contract::read_json_message(request.body, command);
+  // Neither caller nor key contains a line break.
+  const auto caller = callers.of(request, command);
+  const auto scope = caller.empty() ? "" : caller + "\n";
   if (!error) error = callers.fill(caller, command);
   if (!error) error = route.complaint(command);
   if (error)
@@ -114,7 +114,6 @@ std::variant<CommandRequest, http::Response> parse_command_request(const Edge::C
                         .trace_context = telemetry::sampler().next(
                             join_trace_context(request.header("traceparent"), request.header("tracestate"))),
                         .caller_traceparent = request.header("traceparent"),
-                        .may_access = callers.access_of(caller, route),
                         .if_match = std::move(if_match)};
 }
 

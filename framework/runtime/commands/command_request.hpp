@@ -22,10 +22,10 @@ struct CommandRequest {
   std::string saga_id = {};       ///< for a rerun: the id that the saga had, instead of a new one
   /// How much longer it may wait for its key or its step limit.
   std::chrono::milliseconds patience = std::chrono::seconds(10);
-  std::function<bool()> is_abandoned = {};                ///< see http::Request; may be empty
-  std::function<bool(const Aggregate&)> may_access = {};  ///< see Edge::access(); empty if every caller may
-  /// A notice has no caller who could send it again.
-  enum class Notice : std::uint8_t { no, arriving, stored } notice = Notice::no;
+  std::function<bool()> is_abandoned = {};  ///< see http::Request; may be empty
+  Access access = {};
+  /// A notice has no caller who could send it again. One that is `overdue` is stored, and waits no longer for a saga.
+  enum class Notice : std::uint8_t { no, arriving, stored, overdue } notice = Notice::no;
   std::optional<std::string> if_match = {};  ///< the header
 };
 
@@ -34,10 +34,11 @@ struct CommandRequest {
 /// Whether an If-Match header (RFC 9110) admits this version. An aggregate without events matches nothing.
 [[nodiscard]] bool matches_version(const std::string& if_match, std::uint64_t version);
 
-/// A provider may change the body of a repeated delivery, so only its id is compared.
+/// The hash of a notice, whose idempotency key already depends on its command.
 inline constexpr const char* webhook_hash = "webhook";
+/// Stands for the provider's id. A notice's idempotency key is this, followed by the hash of its command.
 [[nodiscard]] std::string webhook_key(const std::string& path, const std::string& delivery_id);
-/// Whether webhook_key() has made it.
+/// Whether it begins with a webhook_key().
 [[nodiscard]] bool is_delivery_id(std::string_view idempotency_key);
 
 /// For a command that the program itself submits.

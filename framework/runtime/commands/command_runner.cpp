@@ -51,12 +51,12 @@ http::Response CommandRunner::run(const PlannedStep& step, const google::protobu
   // A step that has run has checked the access itself, and a server error says nothing about the aggregate. Any other
   // answer could, so a stranger gets the same one as for an aggregate that does not exist.
   const bool may_reveal_state = response.status != 201 && response.status < 500;
-  if (may_reveal_state && is_hidden_from_caller(job->about.key, request)) {
+  if (may_reveal_state && is_hidden_from_caller(step, job->about.key, request.access)) {
     const auto value = part.key_of(command);
     return must_wait(step) ? no_saga_waits(step.declared->name, value)
                            : no_such_aggregate(part.declared().aggregate, value);
   }
-  if (may_reveal_state && request.may_access && job->is_refused_for_good()) record_refusal(*job);
+  if (may_reveal_state && request.access.has_rule() && job->is_refused_for_good()) record_refusal(*job);
   if (job->earlier_key().empty()) return response;
   // An earlier attempt has generated another key and has made a call with it, so the command runs under that key.
   return await(make_job(step, command, request, nullptr, job->earlier_key()));
@@ -69,13 +69,23 @@ void CommandRunner::record_refusal(const CommandJob& job) const {
   transaction->commit();
 }
 
-bool CommandRunner::is_hidden_from_caller(const std::string& key, const CommandRequest& request) const {
-  if (!request.may_access || !is_key(key)) return false;
+bool CommandRunner::is_hidden_from_caller(const PlannedStep& step, const std::string& key, const Access& access) const {
+  if (!access.has_rule() || !is_key(key)) return false;
   const auto& context = engine_.context();
   const auto transaction = context.store.begin();
   UnitOfWork unit(context.part, *transaction, engine_.settings().limits, context.clock.now());
   const auto* aggregate = unit.state(key);
-  return aggregate != nullptr && !request.may_access(*aggregate);
+  const auto is_allowed = access.ask(context.part, key, aggregate);
+  if (is_allowed.value_or(false)) return false;
+  // The client learns no cause, so the author has to find it in the log.
+  if (aggregate == nullptr && !must_wait(step))
+    context.log.warn(
+        "edge.access refuses a command for an aggregate without events; if that caller may create it, let the rule "
+        "accept the empty state",
+        {.step = step.declared->name});
+  else if (aggregate != nullptr && !is_allowed)
+    context.log.warn(is_allowed.error(), {.step = step.declared->name});
+  return true;
 }
 
 http::Response CommandRunner::await(const std::shared_ptr<CommandJob>& job) {

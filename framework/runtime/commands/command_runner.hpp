@@ -37,7 +37,7 @@ class CommandRunner final : public JobSource {
   [[nodiscard]] http::Response await(const std::shared_ptr<CommandJob>& job);
   /// Follows the check of the caller's access, so that a stranger leaves nothing in the records of a saga.
   void record_refusal(const CommandJob& job) const;
-  [[nodiscard]] bool is_hidden_from_caller(const std::string& key, const CommandRequest& request) const;
+  [[nodiscard]] bool is_hidden_from_caller(const PlannedStep& step, const std::string& key, const Access& access) const;
 
   Engine& engine_;
   const RetryPolicy& retry_;

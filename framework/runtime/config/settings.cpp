@@ -140,9 +140,15 @@ void add_behaviour(CLI::App& app, Settings& settings) {
   app.add_option("--http-caller", settings.http_caller,
                  "Request header in which your reverse proxy names the authenticated caller, such as X-User. Each "
                  "Idempotency-Key is then scoped to its caller, and a command or list without it gets a 401. "
-                 "Required outside loopback, where none opens every route to anybody who can connect")
+                 "Required by access rules, and outside loopback. A program without rules takes none, which opens "
+                 "every route to anybody who can connect")
       ->envname("QUADRILLE_HTTP_CALLER")
       ->type_name("HEADER");
+  app.add_option("--http-dev-caller", settings.http_dev_caller,
+                 "Lets a program with access rules run on loopback without --http-caller. The caller is then the header "
+                 "X-User, or else the request's caller field, or else this name. `quadrille dev run` sets it to ada")
+      ->envname("QUADRILLE_HTTP_DEV_CALLER")
+      ->type_name("NAME");
   app.add_option("--metrics-listen", settings.metrics_listen,
                  "Serve /live, /ready and /metrics on this host:port; default: --http, or else a free port on "
                  "127.0.0.1, which is logged")

@@ -57,6 +57,7 @@ struct Settings {
   std::chrono::milliseconds first_retry{200};
   std::map<std::string, std::chrono::milliseconds> timeouts;  ///< of timer steps, by step name
   StepLimits step_limits;
+  std::string http_dev_caller{};  ///< who asks during development, if a request does not say
   /// The URLs as the settings file has them now. Empty if they have another source.
   std::function<std::string()> current_nats_url{};
   std::function<std::string()> current_database_url{};

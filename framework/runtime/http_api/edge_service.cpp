@@ -114,6 +114,7 @@ Response EdgeService::command(const Edge::CommandRoute& route, const Request& re
   if (request.has_waited) parsed.patience = patience_under_overload;
   parsed.patience -= std::chrono::ceil<std::chrono::milliseconds>(std::chrono::steady_clock::now() - request.arrived);
   parsed.is_abandoned = request.is_abandoned;
+  parsed.access = callers_.access_of(callers_.of(request, *command), route, part_);
   auto response = commands_.run(part_.step(route.step), *command, parsed);
   if (const auto& step = *part_.step(route.step).declared; step.cancels && response.status < 300) {
     const auto wanted = preferred_wait(request.header("prefer"));
@@ -162,14 +163,21 @@ Response EdgeService::saga(const std::string& key, const std::string& saga_id, c
   return response;
 }
 
+const Aggregate* EdgeService::visible_state(UnitOfWork& unit, const std::string& key, const Access& access) const {
+  const auto* aggregate = is_key(key) ? unit.state(key) : nullptr;
+  if (aggregate == nullptr) return nullptr;
+  const auto is_allowed = access.ask(part_, key, aggregate);
+  if (!is_allowed) log_.warn(is_allowed.error());
+  return is_allowed.value_or(false) ? aggregate : nullptr;
+}
+
 Response EdgeService::saga_of_caller(const Request& request) {
   const auto key = part_.key_named(request.asked("key"));
-  if (const auto may_access = callers_.access_of(callers_.of(request))) {
-    if (auto refusal = callers_.check(request)) return *refusal;
+  if (auto refusal = callers_.check(request)) return *refusal;
+  if (const auto access = callers_.access_of(callers_.of(request)); access.has_rule()) {
     const auto transaction = store_.begin();
     UnitOfWork unit(part_, *transaction, settings_.limits, clock_.now());
-    if (const auto* aggregate = is_key(key) ? unit.state(key) : nullptr; aggregate == nullptr || !may_access(*aggregate))
-      return saga_not_found();
+    if (visible_state(unit, key, access) == nullptr) return saga_not_found();
   }
   return saga(key, request.rest, request);
 }
@@ -177,12 +185,12 @@ Response EdgeService::saga_of_caller(const Request& request) {
 Response EdgeService::view(const Edge::ViewRoute& route, const Request& request) try {
   const auto key = part_.key_named(request.rest);
   const auto caller = callers_.of(request);
-  const auto may_access = callers_.access_of(caller);
-  if (auto refusal = may_access || route.needs_caller ? callers_.check(request) : std::nullopt) return *refusal;
+  const auto access = callers_.access_of(caller);
+  if (auto refusal = access.has_rule() || route.needs_caller ? callers_.check(request) : std::nullopt) return *refusal;
   const auto transaction = store_.begin();
   UnitOfWork unit(part_, *transaction, settings_.limits, clock_.now());
-  const auto* aggregate = is_key(key) ? unit.state(key) : nullptr;
-  if (aggregate == nullptr || (may_access && !may_access(*aggregate))) return no_such_aggregate(part_.declared().aggregate, key);
+  const auto* aggregate = visible_state(unit, key, access);
+  if (aggregate == nullptr) return no_such_aggregate(part_.declared().aggregate, key);
   const auto shown = route.show(key, *aggregate, caller);
   return {200, json_of(*shown) + "\n", "application/json", {{"ETag", entity_tag(unit.version(key))}}};
 } catch (const detail::AbsentEvent& error) {

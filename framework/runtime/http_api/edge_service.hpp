@@ -26,6 +26,7 @@ class EdgeService {
   struct Settings {
     /// Names who asks; whose keys are apart from those of others then. Empty: all are one caller.
     std::string caller_header;
+    std::string dev_caller{};  ///< the setting `http-dev-caller`
     Limits limits;
     /// Views and lists that are in the database at a time; the others wait. What the loops do needs connections too.
     std::size_t most_at_once = 4;
@@ -52,6 +53,8 @@ class EdgeService {
   /// Adds Location to a 201, and the saga's state if the caller prefers to wait.
   void complete(http::Response& response, const Edge::CommandRoute& route, const http::Request& request);
   [[nodiscard]] http::Response saga(const std::string& key, const std::string& saga_id, const http::Request& request);
+  /// Null if the aggregate has no events, or the caller may not see it.
+  [[nodiscard]] const Aggregate* visible_state(UnitOfWork& unit, const std::string& key, const Access& access) const;
   /// saga() for a caller who may not have sent its command.
   [[nodiscard]] http::Response saga_of_caller(const http::Request& request);
   [[nodiscard]] http::Response view(const Edge::ViewRoute& route, const http::Request& request);
@@ -64,7 +67,7 @@ class EdgeService {
   const Clock& clock_;
   const telemetry::Log& log_;
   const Settings settings_;
-  const Callers callers_{edge_, settings_.caller_header};
+  const Callers callers_{edge_, settings_.caller_header, settings_.dev_caller};
   std::atomic<bool> stopping_ = false;
   Places waiting_places_{max_commands / 2};
   const http::Queue reads_{"views and lists", settings_.most_at_once};

@@ -132,8 +132,9 @@ std::variant<ListRequest, http::Response> parse_list_request(const http::Request
   for (int i = 0; query != nullptr && i < query->GetDescriptor()->field_count(); ++i)
     names.emplace_back(query->GetDescriptor()->field(i)->name());
   const auto caller_field = query != nullptr ? callers.field_of(*query->GetDescriptor()) : "";
+  const auto caller = callers.of(request, request.asked(caller_field));
   auto parameters = names;
-  std::erase(parameters, caller_field);
+  if (request.asked(caller_field) != caller) std::erase(parameters, caller_field);  // callers may name only themselves
   ListRequest parsed;
   auto problem = check_parameter_names(request, parameters);
   if (!problem) problem = read_page_parameter(request, "limit", 1, ListRequest::max_limit, parsed.limit);
@@ -145,7 +146,7 @@ std::variant<ListRequest, http::Response> parse_list_request(const http::Request
     const bool is_given = name == caller_field || request.query.contains(name);
     if (!is_given && !is_optional_parameter(field))
       return invalid_query("The parameter `" + name + "` is missing. Add it to the address.");
-    const auto text = name == caller_field ? callers.of(request) : request.asked(name);
+    const auto text = name == caller_field ? caller : request.asked(name);
     if (is_given && !read_parameter(field, text, *query)) return invalid_parameter(name, expected_value(field));
     parsed.values.push_back(is_given ? bound_value(field, text, *query) : std::string(sql_null));
   }

@@ -45,6 +45,7 @@ Service::Service(const Part& part, const Edge& edge, Store& store, OutboxSource&
   edge_.emplace(
       part, edge, store, loops_->commands(), loops_->notices(), clock, log,
       EdgeService::Settings{.caller_header = settings.http_caller,
+                            .dev_caller = settings.http_dev_caller,
                             .limits = {.max_message_bytes = broker.max_message_bytes(), .max_hops = settings.max_hops},
                             .most_at_once = static_cast<std::size_t>(std::max(1, settings.database_connections / 2))});
   vitals_.emplace(store, broker, loops_->leases(), instruments, &loops_->engine());

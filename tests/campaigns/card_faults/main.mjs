@@ -31,10 +31,13 @@ const cancellations = new Map();
 /** @param {string} text */
 const report = (text) => console.log(`${String(Math.round((Date.now() - started) / 1000)).padStart(4)} s  ${text}`);
 
-/** @param {string} id of an order */
-async function cancel(id) {
+/**
+ * @param {string} id of an order
+ * @param {string} account
+ */
+async function cancel(id, account) {
   const body = JSON.stringify({order_id: id, reason: 'by the customer'});
-  const headers = {'Idempotency-Key': id, Prefer: 'wait=2'};
+  const headers = {'Idempotency-Key': id, 'X-User': account, Prefer: 'wait=2'};
   cancellations.set(id, await post(shop, 'order', '/orders/cancel', {headers, body}, [200, 202, 410]));
 }
 
@@ -47,7 +50,7 @@ async function placeOrders() {
       const body = JSON.stringify({order_id: id, account, cents, lines});
       const pause = sleep(267);
       await shop.request('/orders', {method: 'POST', headers: {'Idempotency-Key': id}, body});
-      if (cancelAfterMs !== null) cancelling.push(sleep(cancelAfterMs).then(() => cancel(id)).catch((error) => error));
+      if (cancelAfterMs !== null) cancelling.push(sleep(cancelAfterMs).then(() => cancel(id, account)).catch((error) => error));
       await pause;
     }
   };

@@ -69,7 +69,7 @@ export class Shop {
   /** @param {Instance} instance */
   start(instance) {
     const flags = ['--participant', instance.participant, '--instance', instance.name];
-    if (instance.participant === 'order') flags.push('--http', '127.0.0.1:0');
+    if (instance.participant === 'order') flags.push('--http', '127.0.0.1:0', '--http-dev-caller', 'ada');
     flags.push(...(this.#program.flags[instance.participant] ?? []));
     const variables = {QUADRILLE_DATABASE_URL: this.#database(instance.participant), QUADRILLE_START_TIMEOUT: '120s'};
     const child = this.#spawn(instance.name, this.#program.name, flags, {...this.#program.variables, ...variables}, (line) => {

@@ -145,6 +145,7 @@ class ComposeServers : public ::testing::Test {
         embedded::Command{.arguments = with_secret({(binaries() / "card").string(), "--participant", participant}),
                           .environment = {{"SECRET_ENVIRONMENT", (secrets() / (participant + ".environment")).string()},
                                           {"QUADRILLE_HTTP", http},
+                                          {"QUADRILLE_HTTP_CALLER", "X-User"},
                                           {"QUADRILLE_BANK_URL", "http://" + loopback(bank_port_)},
                                           {"QUADRILLE_REPLICAS", "3"},
                                           {"QUADRILLE_LOG_FORMAT", "json"},
@@ -153,7 +154,7 @@ class ComposeServers : public ::testing::Test {
     return http;
   }
   static bool answers(const std::string& http, const std::string& path, const std::string& expected) {
-    const auto answer = httplib::Client("http://" + http).Get(path);
+    const auto answer = httplib::Client("http://" + http).Get(path, httplib::Headers{{"X-User", "ada"}});
     return answer && answer->status == 200 && answer->body.find(expected) != std::string::npos;
   }
   std::string database_url(const std::string& database, const std::string& role) const {
@@ -198,7 +199,7 @@ TEST_F(ComposeServers, CarryTheCardExampleOnceTheyArePrepared) {
   httplib::Client client("http://" + http.at("order"));
   client.set_read_timeout(60);
   const auto placed =
-      client.Post("/orders", {{"Idempotency-Key", "1"}},
+      client.Post("/orders", {{"Idempotency-Key", "1"}, {"X-User", "ada"}},
                   R"({"order_id": "o-1", "account": "ada", "cents": 250, "lines": [{"item": "book", "count": 1}]})",
                   "application/json");
   ASSERT_TRUE(placed);

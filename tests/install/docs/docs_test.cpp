@@ -146,11 +146,14 @@ TEST(ApiReference, ListsEachPublicFunction) {
     return std::set<std::string>(std::sregex_token_iterator(part.begin(), part.end(), name, 1),
                                  std::sregex_token_iterator());
   };
-  for (const auto& [type, header] : headers)
+  for (const auto& [type, header] : headers) {
+    auto declared = matches(content(source / "framework/include/quadrille" / header), "\nclass " + type + " ",
+                            "\n private:", R"(\n  [^ /\n][^(=\n]* ([a-z_]+)\()");
+    declared.erase("knows_callers");  // it only gives the compiler's error its text
     EXPECT_EQ(matches(content(pages() / "reference/api.md"), "\n## " + type + "\n", "\n## ", R"([|,] `(\w+)[<(])"),
-              matches(content(source / "framework/include/quadrille" / header), "\nclass " + type + " ",
-                      "\n private:", R"(\n  [^ /\n][^(=\n]* ([a-z_]+)\()"))
+              declared)
         << type;
+  }
 }
 
 TEST(ApiReference, IsMadeWithoutWarnings) {

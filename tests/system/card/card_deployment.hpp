@@ -46,6 +46,7 @@ class CardDeployment : public ::testing::Test {
     for (const auto& user : users_)
       append(user, "tls-certificate = " + file("client.pem") + "\ntls-key = " + file("client.key"));
     append("tracker", "http-certificate = " + file("server.pem") + "\nhttp-key = " + file("server.key"));
+    append("order", "http-caller = X-User");
     append("payment", "bank-url = http://127.0.0.1:" + std::to_string(bank_port_));
     nats_ = std::make_unique<embedded::NatsServer>(embedded::NatsServer::Options{
         .folder = path_ / "nats",

@@ -33,6 +33,7 @@ as_owner() { sql "${2:-$PAYMENT_DATABASE} user=postgres password=$(<.dev/postgre
 # The balance, then the order and whether it is refunded for each charge.
 ledger() { http -f "$BANK_URL/ledger" | grep -oP '"(balance|order|refunded)": "?\K\w+' | xargs; }
 expect() { [ "$1" = "$2" ] || { printf 'expected: %s\nfound:    %s\n' "$2" "$1"; return 1; }; }
+# cancel ID ACCOUNT
 cancel() {
-  http -o /dev/null -w '%{http_code}' "$ORDER_URL/orders/cancel" -H "Idempotency-Key: $1" -d "{\"order_id\": \"$1\", \"reason\": \"too slow\"}"
+  http -o /dev/null -w '%{http_code}' "$ORDER_URL/orders/cancel" -H "X-User: $2" -H "Idempotency-Key: $1" -d "{\"order_id\": \"$1\", \"reason\": \"too slow\"}"
 }

@@ -10,21 +10,18 @@ namespace quadrille {
 namespace {
 
 /// Of five orders, one is declined and one is refunded.
-httplib::Result place_card_order(httplib::Client client, int number) {
+httplib::Result place_card_order(httplib::Client client, int number, const std::string& caller = "ada") {
   const auto id = "order-" + std::to_string(number);
   const nlohmann::json order{{"order_id", id},
                              {"account", "ada"},
                              {"cents", number % 5 == 3 ? 60'000 : 100 + number},
                              {"lines", {{{"item", number % 5 == 4 ? "lamp" : "pen"}, {"count", 1}}}}};
-  return client.Post("/orders", {{"Idempotency-Key", id}}, order.dump(), "application/json");
+  return client.Post("/orders", {{"Idempotency-Key", id}, {"X-User", caller}}, order.dump(), "application/json");
 }
 
 TEST_F(CardDeployment, ACustomerReachesOnlyHerOwnOrders) {
   command({"migrate", "--database-url", owner()});
   command({"deploy"});
-  const auto settings = production_ / "order.conf";
-  replace(settings, std::regex_replace(content(settings), std::regex("\nhttp-caller = .*"), ""));
-  append("order", "http-caller = X-User");
   const int port = start("order").port;
   const auto as = [&](const std::string& customer) {
     httplib::Client client("127.0.0.1", port);
@@ -35,12 +32,29 @@ TEST_F(CardDeployment, ACustomerReachesOnlyHerOwnOrders) {
     return as(customer).Post("/orders/cancel", {{"Idempotency-Key", "c"}}, R"({"order_id": "order-1"})",
                              "application/json");
   };
-  EXPECT_EQ(place_card_order(as("ada"), 1)->status, 201);
-  EXPECT_EQ(place_card_order(as("bob"), 2)->status, 400) << "on her account";
+  EXPECT_EQ(place_card_order(httplib::Client("127.0.0.1", port), 1)->status, 201);
+  EXPECT_EQ(place_card_order(httplib::Client("127.0.0.1", port), 2, "bob")->status, 400) << "on her account";
   EXPECT_THAT(as("ada").Get("/orders")->body, ::testing::HasSubstr("order-1"));
   EXPECT_THAT(as("bob").Get("/orders")->body, ::testing::Not(::testing::HasSubstr("order-1")));
   EXPECT_EQ(cancel("bob")->status, 404);
   EXPECT_EQ(cancel("ada")->status, 202);
+  EXPECT_EQ(httplib::Client("127.0.0.1", port).Get("/orders?account=ada")->status, 401);
+}
+
+TEST_F(CardDeployment, StartsClosed) {
+  command({"migrate", "--database-url", owner()});
+  command({"deploy"});
+  for (const auto* file : {"compose/compose.yaml", "kubernetes/order.yaml"})
+    EXPECT_FALSE(std::regex_search(content(production_.parent_path() / file), std::regex("\n[^#\n]*CALLER.*none")))
+        << file;
+  const auto settings = production_ / "order.conf";
+  const auto usual = content(settings);
+  for (const auto* line : {"", "\nhttp-caller = none"}) {
+    replace(settings, std::regex_replace(usual, std::regex("\nhttp-caller = .*"), line));
+    auto& order = launch("order");
+    EXPECT_EQ(order.process.wait(patience), 2) << line;
+    EXPECT_THAT(content(order.log), ::testing::HasSubstr("the routes have access rules; set --http-caller"));
+  }
 }
 
 TEST_F(CardDeployment, RefusesToDeployARenumberedField) {

@@ -105,7 +105,7 @@ class OperatorIncidents : public TroubledShop {
     place("courier", "zoe", "piano");
     await_state("courier", "STUCK");
     record("courier", "ParcelShipped", "COMPLETED");
-    EXPECT_THAT(post("/orders/cancel", {{"order_id", "courier"}}, "too-late"), testing::AnyOf(409, 410));
+    EXPECT_THAT(post("/orders/cancel", {{"order_id", "courier"}}, "too-late", "zoe"), testing::AnyOf(409, 410));
   }
 
   /// A running instance follows a pause only within seconds, and one that starts has it at once.

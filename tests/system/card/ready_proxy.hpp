@@ -16,9 +16,9 @@ class ReadyProxy {
  public:
   ReadyProxy() {
     server_.Post(".*", [this](const httplib::Request& request, httplib::Response& response) {
-      const auto answer =
-          client_of(next()).Post(request.path, {{"Idempotency-Key", request.get_header_value("Idempotency-Key")}},
-                                 request.body, "application/json");
+      const auto answer = client_of(next()).Post(
+          request.path, {{"Idempotency-Key", request.get_header_value("Idempotency-Key")}, {"X-User", "ada"}},
+          request.body, "application/json");
       response.status = answer ? answer->status : 502;
       response.body = answer ? answer->body : to_string(answer.error());
     });

@@ -115,11 +115,14 @@ class TroubledShop : public ::testing::Test {
   void repair(const char* fault) const { std::filesystem::remove(faults_ / fault); }
 
   /// Repeats the request while the service is busy, and returns its status. The instances take turns.
-  int post(const std::string& path, const nlohmann::json& body, const std::string& idempotency_key) {
+  int post(const std::string& path, const nlohmann::json& body, const std::string& idempotency_key,
+           const std::string& caller = "") {
+    httplib::Headers headers{{"Idempotency-Key", idempotency_key}};
+    if (!caller.empty()) headers.emplace("X-User", caller);
     int status = 0;
     wait_for("an answer to " + path, [&] {
       httplib::Client client("http://" + system_.http("order", ++requests_ % 2));
-      const auto answer = client.Post(path, {{"Idempotency-Key", idempotency_key}}, body.dump(), "application/json");
+      const auto answer = client.Post(path, headers, body.dump(), "application/json");
       status = answer && !answer->has_header("Retry-After") ? answer->status : 0;
       return status != 0;
     });

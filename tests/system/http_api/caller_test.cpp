@@ -92,6 +92,71 @@ TEST_F(Customers, ListGetsTheCallerAndNoParameterOverridesIt) {
   EXPECT_EQ(document["paths"]["/sales"]["get"]["parameters"][0]["name"], "min_cents");
 }
 
+TEST_F(Customers, DuringDevelopmentARequestNamesItsCallerAndTheRulesHold) {
+  settings_.http_caller = "";
+  settings_.http_dev_caller = "ada";
+  settings_.http = "0.0.0.0:0";
+  expect_no_start("other machines can reach");
+  settings_.http = "127.0.0.1:0";
+  start();
+  EXPECT_EQ(post("/sales", R"({"sale_id": "1"})").status, 201);
+  EXPECT_EQ(post("/sales", R"({"sale_id": "2", "account": "bob"})").status, 201);
+  EXPECT_EQ(post_as("eve", "/sales", R"({"sale_id": "3", "account": "bob"})").status, 400);
+  EXPECT_EQ(get("/sales/1").body, "{\"account\":\"ada\",\"seen_by\":\"ada\"}\n");
+  EXPECT_EQ(get("/sales/2").status, 404);
+  EXPECT_EQ(get_as("bob", "/sales/2").status, 200);
+  EXPECT_EQ(body_of("/sales?account=bob%20%26%20co%2B")["items"].size(), 1U);
+  EXPECT_EQ(get_as("eve", "/sales?account=ada").status, 400);
+}
+
+TEST_F(Customers, EachRouteAnswersOnlyTheOwnerAndHidesWhetherASaleExists) {
+  start();
+  const auto saga = nlohmann::json::parse(post_as("ada", "/sales", R"({"sale_id": "1"})").body).value("saga_id", "");
+  ASSERT_TRUE(reaches("1", "Bought Requested"));
+  const auto statuses = [&](const std::string& caller, const std::string& sale) {
+    const auto command = nlohmann::json{{"sale_id", sale}}.dump();
+    return std::vector{get_as(caller, "/sales/" + sale).status,
+                       get_as(caller, "/plain/" + sale).status,
+                       get_as(caller, "/quadrille/sagas/" + saga + "?key=" + sale).status,
+                       get_as(caller, "/sales?account=ada").status,
+                       post_as(caller, "/cancel", command).status,
+                       post_as(caller, "/sales", command).status};
+  };
+  using ::testing::ElementsAre;
+  for (const auto* sale : {"1", "new"}) EXPECT_THAT(statuses("", sale), ::testing::Each(401)) << sale;
+  EXPECT_THAT(statuses("bob", "1"), ElementsAre(404, 404, 404, 400, 404, 404));
+  EXPECT_EQ(history("1"), "Bought Requested");
+  EXPECT_THAT(statuses("bob", "new"), ElementsAre(404, 404, 404, 400, 404, 201));
+  EXPECT_THAT(statuses("ada", "1"), ElementsAre(200, 200, 200, 200, 201, 409));
+}
+
+TEST_F(Customers, TheRuleOfAPathIsAskedForANewAggregateToo) {
+  edge_.access<Folded>("/sales", [](const std::string& caller, const State&) { return caller == "clerk"; });
+  start();
+  EXPECT_EQ(post_as("bob", "/sales", R"({"sale_id": "1"})").status, 404);
+  EXPECT_EQ(history("1"), "");
+  EXPECT_EQ(post_as("clerk", "/sales", R"({"sale_id": "1"})").status, 201);
+}
+
+TEST_F(Shop, TheGeneralRuleGetsTheKeyAndTheEmptyStateAndRefusesIfItThrows) {
+  settings_.http_caller = "X-User";
+  edge_.open_to_all("/sales");
+  edge_.open_to_all("/cancel");
+  edge_.view<Folded>("/plain", [](const std::string&, const State&) { return SaleView(); });
+  edge_.access<Folded>([](const std::string& caller, const std::string& key, const State& sale) {
+    return caller == "auditor" ? sale.last<Paid>().sale_id() == key : key.starts_with(caller + "-");
+  });
+  start();
+  const auto buy = [&](const char* caller) {
+    return post("/sales", R"({"sale_id": "ada-1"})", {{"X-User", caller}}).status;
+  };
+  EXPECT_EQ(buy("bob"), 404);
+  EXPECT_EQ(buy("auditor"), 404);
+  EXPECT_EQ(history("ada-1"), "");
+  EXPECT_EQ(buy("ada"), 201);
+  EXPECT_EQ(send({.method = "GET", .path = "/plain/ada-1", .headers = {{"X-User", "auditor"}}}).status, 404);
+}
+
 TEST_F(Shop, AViewThatReadsAnAbsentEventFailsAsTheServersFault) {
   edge_.view<Folded>("/paid", [](const std::string&, const State& sale) { return sale.last<Paid>(); });
   start();
@@ -121,8 +186,10 @@ TEST_F(Shop, ACommandThatContinuesASagaNeedsARuleOfItsOwn) {
 }
 
 TEST_F(Customers, MissingHeaderOrWrongFieldStopsTheStart) {
-  settings_.http_caller = "";
-  expect_no_start("set --http-caller");
+  for (const auto* setting : {"", "none"}) {
+    settings_.http_caller = setting;
+    expect_no_start("the routes have access rules; set --http-caller");
+  }
   settings_.http_caller = "X-User";
   for (const std::string name : {"acount", "at_once"}) {
     edge_.caller_field<BuyLicence>(name);

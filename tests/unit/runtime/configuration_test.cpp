@@ -132,7 +132,7 @@ std::string members_of(const Settings& of) {
         of.http, of.http_rate, of.http_caller, of.metrics_listen, of.instance, of.otlp_endpoint, of.otlp_headers_file,
         of.step_record_retention.count(), static_cast<int>(of.log_level), static_cast<int>(of.log_format),
         of.start_timeout.count(), of.stop_delay.count(), of.stop_timeout.count(), of.lease_time.count(), of.batch,
-        of.max_attempts, of.max_hops, of.first_retry.count());
+        of.max_attempts, of.max_hops, of.first_retry.count(), of.http_dev_caller);
     for (const auto& [step, after] : of.timeouts) add(step, after.count());
     for (const auto& [step, limit] : of.step_limits)
       add(step, limit.concurrency, limit.rate, limit.total_rate, limit.timeout.count());
@@ -148,14 +148,15 @@ TEST_F(Configured, TakesEachSettingFromItsFlagItsVariableOrTheFile) {
       "host=db", Pooling::transaction, 4, RelayKind::log_tailing, "a:1", 1'000'000, "X-User", "b:2", "one", "http://c:3",
       path(7), 0ms, telemetry::Level::warn, telemetry::Format::json, 1s, 2s, 3min, 4h, 10'000, 1, 8, 5ms,
       {{"A", 3s}, {"B", 1min}},
-      {{"*", {.concurrency = 1}}, {"A", {2048, 0.5, 24h, 50}}, {"B", {.rate = 2, .total_rate = 0.25}}}};
+      {{"*", {.concurrency = 1}}, {"A", {2048, 0.5, 24h, 50}}, {"B", {.rate = 2, .total_rate = 0.25}}},
+      "bob"};
   const std::map<std::string, std::string> given{
       {"nats-url", "nats://n:1"}, {"replicas", "5"}, {"nats-credentials", path(1)}, {"nats-nkey", "UABC"},
       {"nats-nkey-seed", path(2)}, {"tls-ca", path(3)}, {"tls-certificate", path(4)}, {"tls-key", path(5)},
       {"nats-user", "ada"}, {"nats-password-file", path(6)}, {"nats-domain", "hub"}, {"nats-inbox-prefix", "own.replies"},
       {"database-url", "host=db"}, {"database-pooling", "transaction"}, {"database-connections", "4"},
       {"relay", "log-tailing"}, {"http", "a:1"}, {"http-rate", "1000000"}, {"http-caller", "X-User"},
-      {"metrics-listen", "b:2"}, {"instance", "one"}, {"otlp-endpoint", "http://c:3"}, {"otlp-headers-file", path(7)},
+      {"http-dev-caller", "bob"}, {"metrics-listen", "b:2"}, {"instance", "one"}, {"otlp-endpoint", "http://c:3"}, {"otlp-headers-file", path(7)},
       {"step-records", "off"}, {"log-level", "warn"}, {"log-format", "json"}, {"start-timeout", "1s"},
       {"stop-delay", "2s"}, {"stop-timeout", "3m"}, {"lease-time", "4h"}, {"batch", "10000"}, {"max-attempts", "1"},
       {"max-hops", "8"}, {"first-retry", "5ms"}, {"timeout", "A=3s,B=1m"},

@@ -126,6 +126,7 @@ void System::start(const std::string& participant, int instance) {
       through(service_url(participant), "port=", postgres_->port(), options_.postgres_through, participant);
   environment["QUADRILLE_INSTANCE"] = name;
   environment["QUADRILLE_HTTP"] = http(participant, instance);
+  environment.emplace("QUADRILLE_HTTP_DEV_CALLER", "ada");
   // PostgreSQL may have been killed, and recovers for as long as it takes.
   environment.emplace("QUADRILLE_START_TIMEOUT", "120s");
   // The old process stays known if the new one cannot start.

@@ -1,6 +1,9 @@
 # @project@ in containers, on one machine: NATS, PostgreSQL, the tracker, and each participant with a database of its own.
 #
-#   docker compose -f compose/compose.yaml up --build --wait
+#   QUADRILLE_HTTP_CALLER=X-User docker compose -f compose/compose.yaml up --build --wait
+#
+# That variable names the header in which your proxy identifies the caller. A participant with commands, views or lists
+# does not start without it. If the routes have no access rules, the value none opens them to all who can connect.
 #
 # write-settings generates all passwords. Each service logs in to both servers as itself, and mounts a volume with only
 # its own settings. Only prepare-servers logs in as the superuser. The connections between the containers have no TLS.
@@ -12,7 +15,7 @@ name: @project@
 
 x-environment: &environment
   QUADRILLE_HTTP: 0.0.0.0:8080
-  QUADRILLE_HTTP_CALLER: none  # the ports are published only on loopback
+  QUADRILLE_HTTP_CALLER: null  # takes the value of your shell's variable
   QUADRILLE_LOG_FORMAT: json
 
 x-image: &image

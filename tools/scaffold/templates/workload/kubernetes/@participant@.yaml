@@ -21,11 +21,10 @@ spec:
       containers:
         - name: participant
           image: project-image
+          # With commands, views or lists, it starts only if that file has the setting http-caller.
           command: ["@program@", --config, production/@participant@.conf]
           env:
             - {name: QUADRILLE_HTTP, value: "0.0.0.0:8080"}
-            # Name the header in which your proxy identifies the caller. With none, each admitted pod may use every route.
-            - {name: QUADRILLE_HTTP_CALLER, value: none}
             - {name: QUADRILLE_LOG_FORMAT, value: json}
             # Requests are still served for this long after SIGTERM, while the Service stops sending them.
             - {name: QUADRILLE_STOP_DELAY, value: 10s}
@@ -51,6 +50,7 @@ spec:
     matchLabels: {app.kubernetes.io/name: "@dashed_participant@"}
 ---
 # The API has no authentication of its own. Give this label to your authenticating proxy and to Prometheus.
+# If they run in another namespace, add a namespaceSelector for it beside the podSelector.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -62,8 +62,7 @@ spec:
   policyTypes: [Ingress]
   ingress:
     - from:
-        - namespaceSelector: {}
-          podSelector: {matchExpressions: [{key: "@dashed_project@-client", operator: Exists}]}
+        - podSelector: {matchExpressions: [{key: "@dashed_project@-client", operator: Exists}]}
 ---
 apiVersion: v1
 kind: Service
