@@ -133,6 +133,7 @@ quadrille_library(runtime
     waits/notice_waits.cpp
     waits/waits.cpp
     waits/withdrawals.cpp
+    webhooks/notice_id.cpp
     webhooks/notice_intake.cpp
     webhooks/notice_job.cpp
     webhooks/notice_order.cpp

@@ -37,7 +37,7 @@ Job::Description describe_command(const Engine::Context& context, const contract
   const auto* retry = row != nullptr && row->kind == PendingKind::command ? row : nullptr;
   const bool is_notice = request.notice != CommandRequest::Notice::no;
   // Every instance polls a retry or a stored notice, and the attempt lets only one of them run it.
-  const bool is_polled = retry != nullptr || request.notice == CommandRequest::Notice::stored;
+  const bool is_polled = retry != nullptr || request.notice >= CommandRequest::Notice::stored;
   const bool has_client = retry == nullptr && !is_notice;
   // A client's command races with the timeout of its wait, which any instance may be running.
   const bool client_continues_saga = !is_notice && !step.continues.empty();
@@ -208,6 +208,8 @@ void CommandJob::leave_to_caller() {
 
 bool CommandJob::join_saga(JobRows& rows) {
   if (!read_wait(rows)) return !refusal_;
+  cause_.is_unclaimed = request_.notice == CommandRequest::Notice::overdue && wait_.state == Wait::State::unknown;
+  if (cause_.is_unclaimed) return true;
   if (wait_.state != Wait::State::unknown) {
     cause_ = wait_.cause;
     // A command that has made a call runs to its outcome.

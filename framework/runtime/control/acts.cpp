@@ -17,11 +17,14 @@
 #include "runtime/steps/edited_retry.hpp"
 #include "runtime/steps/erased.hpp"
 #include "runtime/steps/rounds.hpp"
+#include "runtime/steps/cause.hpp"
+#include "runtime/webhooks/notice_id.hpp"
 #include "runtime/webhooks/stored_notice.hpp"
 
 #include <algorithm>
 #include <array>
 #include <span>
+#include <ranges>
 #include <string_view>
 
 namespace quadrille::runtime {
@@ -37,8 +40,8 @@ void check_text(const std::string& what, const std::string& text) {
                 "an operator action needs " + what + ": text of at most " + std::to_string(longest_text) + " bytes");
 }
 
-Scope cancelled_by(const Hand& hand, Scope scope) {
-  scope.set_operator_reason("cancelled by an operator: " + hand.why);
+Scope as_cancelled(Scope scope) {
+  scope.set_operator_reason(cancelled_by_operator);
   return scope;
 }
 
@@ -83,8 +86,13 @@ std::string limit_action(const OperatorLimit& limit) {
 void remember_delivery(Transaction& transaction, const WaitingMessage& notice) {
   const auto request = NoticeTerms(notice).request;
   const IdempotencyKeys::Name name{notice.step, request.idempotency_key};
-  if (!is_delivery_id(name.key) || !transaction.idempotency().find(std::span(&name, 1)).empty()) return;
-  transaction.idempotency().put({{name, {request.hash, 200, ""}}}, delivery_retention);
+  if (!is_delivery_id(name.key)) return;
+  auto entries = NoticeId({}, notice).mark();
+  entries[name] = {request.hash, 200, ""};
+  const auto names = entries | std::views::keys | std::ranges::to<std::vector>();
+  for (const auto& [known, entry] : transaction.idempotency().find(names)) entries.erase(known);
+  if (entries.empty()) return;
+  transaction.idempotency().put(entries, delivery_retention);
 }
 
 }  // namespace
@@ -159,7 +167,7 @@ bool Acts::fire_timer(const std::string& saga_id, const std::string& step,
   const auto as_cancellation = [&](Deadline timer) {
     // The key of a call that the timer has made depends on the round.
     if (std::ranges::count(calls, timer.id, &CallRecord::job) == 0)
-      timer.traceparent = cancelled_by(hand_, in_last_rounds(Scope::of(timer.traceparent), leave_loops)).into(timer.traceparent);
+      timer.traceparent = as_cancelled(in_last_rounds(Scope::of(timer.traceparent), leave_loops)).into(timer.traceparent);
     return timer;
   };
   auto timers = transaction->deadlines().hurry(saga_id, step, now);
@@ -198,7 +206,7 @@ bool Acts::give_up(const std::string& saga_id, const std::string& step) {
   asked.id = new_uuid();
   asked.step = contract::continue_step;
   asked.due_at = clock_.now();
-  asked.traceparent = cancelled_by(hand_, Scope::of(asked.traceparent)).into(asked.traceparent);
+  asked.traceparent = as_cancelled(Scope::of(asked.traceparent)).into(asked.traceparent);
   transaction->deadlines().arm(std::span(&asked, 1));
   finish_cancel(*transaction, *timer);
   return true;

@@ -5,9 +5,11 @@
 #include "contract/key_field.hpp"
 #include "contract/later_results.hpp"
 #include "contract/orchestration.hpp"
+#include "core/sql_shape.hpp"
 #include "core/trace_context.hpp"
 #include "core/utf8.hpp"
 #include "quadrille/detail/provider_stand_in.hpp"
+#include "runtime/calls/proof_of_result.hpp"
 #include "runtime/runner/result_by_hand.hpp"
 
 #include <algorithm>
@@ -29,11 +31,9 @@ MessagePtr repeated_refusal(const contract::Step& step, const history::Ruling& r
   return outcome;
 }
 
-bool lets_clients_cancel(const google::protobuf::FileDescriptor& contract) {
-  for (int service = 0; service < contract.service_count(); ++service)
-    for (int rpc = 0; rpc < contract.service(service)->method_count(); ++rpc)
-      if (contract.service(service)->method(rpc)->options().GetExtension(v1::step).cancels()) return true;
-  return false;
+bool is_change(const control::v1::Effect& effect) {
+  if (effect.function() == "sql") return !shape_of(effect.argument(0)).only_reads();
+  return std::ranges::contains(std::array{"add", "hold", "release", "settle"}, effect.function());
 }
 
 }  // namespace
@@ -78,15 +78,22 @@ MessagePtr StepRunner::run_for_notice(const detail::StepEntry& entry, const Mess
                                         " reads the notice as still open, although an earlier attempt has made a call");
   read.require_payment_field(notice);
   if (read.verdict() != NoticeVerdict::run && read.verdict() != NoticeVerdict::run_late) {
+    if (read.verdict() == NoticeVerdict::end_withdrawal) calls_.close_withdrawal();
     objection_ = read.objection();
     has_only_read_ = true;
     return nullptr;
   }
+  // After a withdrawal, a failure runs only to finish the calls of its earlier attempt.
+  const bool keeps_no_changes = read.is_late_failure() && read.is_closed();
+  if (keeps_no_changes) run_.database.begin_tentative();
   auto outcome = run_and_withdraw(entry, notice, step, code);
+  if (keeps_no_changes) run_.database.discard_changes();
   if (!outcome || notes_.has_nothing_new) return nullptr;
   read.check(*outcome);
   // The provider has reported the result, so an operator no longer has to look after a withdrawal that it has refused.
   if (read.brings_first_result()) calls_.close_withdrawal();
+  const bool closes = read.is_late_failure() && !read.is_closed() && notes_.closing_changes > 0;
+  if (closes && !run_.cause.is_scenario) write_proof_of_closing(run_.database, run_.cause.id);
   return read.verdict() == NoticeVerdict::run ? std::move(outcome) : read.as_late(*outcome);
 }
 
@@ -177,9 +184,8 @@ MessagePtr StepRunner::pass_on(const detail::StepEntry& entry, const Message& tr
 }
 
 std::string StepRunner::cancel_reason(const Message& trigger, std::string_view usual) const {
-  auto reason = run_.scope.operator_reason();
-  // Clients may see the end event. Only an author who lets them cancel expects other people's words in it.
-  if (!lets_clients_cancel(*run_.part.participant().contract().file())) reason = reason.substr(0, reason.find(':'));
+  // Clients may see the end event, so it never has the note that older releases have put into the scope.
+  std::string reason = run_.scope.operator_reason().empty() ? "" : cancelled_by_operator;
   if (const auto* field = trigger.GetDescriptor()->FindFieldByName("reason");
       run_.step.cancels && field != nullptr && contract::is_single_string(*field))
     reason = to_text(string_field(trigger, "reason"));
@@ -268,6 +274,8 @@ void StepRunner::before_call() { ++notes_.begun_calls; }
 void StepRunner::note_effect(const control::v1::Effect& effect) {
   has_lost_answer_ |= effect.answer() == detail::lost_word;
   has_own_effect_ |= !is_withdrawing();
+  const bool may_close_payment = is_withdrawing() || (notice_ && notice_->is_late_failure());
+  if (may_close_payment && is_change(effect)) ++notes_.closing_changes;
   notes_.has_database_error = effect.exception() != control::v1::Effect::NONE && effect.function() != "outside";
 }
 

@@ -23,6 +23,9 @@ struct ResultByHand {
   std::function<std::set<std::string>(google::protobuf::Message&)> set_fields;
 };
 
+/// The reason that clients read after `quadrille saga cancel`.
+inline constexpr const char* cancelled_by_operator = "cancelled by an operator";
+
 /// What led to a run of a step.
 struct Cause {
   std::string key;      ///< of the aggregate that decides
@@ -43,6 +46,7 @@ struct Cause {
   /// Of a notice for a step with `continues` whose wait is no longer open. The notice is only read.
   std::optional<history::WaitState> ended_wait{};
   std::shared_ptr<const ResultByHand> by_hand{};  ///< for this step
+  bool is_unclaimed = false;  ///< a notice that no saga has waited for in time, and that is only read
 };
 
 /// What a step led to.

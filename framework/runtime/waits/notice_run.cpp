@@ -20,10 +20,20 @@ google::protobuf::Message& success_in(const contract::Step& step, google::protob
 constexpr const char* mark_the_payment =
     "give its success a text field with [(quadrille.v1.field).payment = true] for the id that the reader returns";
 
+/// The id by which a repetition differs from a second payment. The aggregate's own key is the same for both, so it
+/// counts as no id.
+std::string payment_id(const StepCalls::Run& run, const Meaning& meaning) {
+  const auto has_payment_field = [&](const std::string& event) {
+    return !contract::payment_field(run.part.model(), run.step, run.part.event_type(event)).empty();
+  };
+  const bool is_own_key = meaning.payment == run.cause.key && run.part.step(run.step.name).correlation.empty();
+  return is_own_key && std::ranges::none_of(run.step.emits(), has_payment_field) ? "" : meaning.payment;
+}
+
 }  // namespace
 
 NoticeRun::NoticeRun(const StepCalls::Run& run, const StepCalls& calls, StepAdmission& admission, Meaning meaning)
-    : run_(run), meaning_(std::move(meaning)) {
+    : run_(run), meaning_(std::move(meaning)), payment_(payment_id(run, meaning_)) {
   const auto fails = [&](const std::string& event) { return run.part.event_type(event).failure; };
   facts_ = {.meaning = meaning_.kind,
             .wait = wait_state(admission),
@@ -31,12 +41,15 @@ NoticeRun::NoticeRun(const StepCalls::Run& run, const StepCalls& calls, StepAdmi
             .has_result = admission.ruling().has_failed,
             .can_fail = std::ranges::any_of(run.step.emits(), fails),
             .can_be_late = !run.step.late.empty() && admission.verdict() == StepAdmission::Verdict::run,
-            .has_made_call = calls.has_open_call()};
+            .has_made_call = calls.has_open_call(),
+            .is_unclaimed = run.cause.is_unclaimed};
   facts_.is_known_success = is_known_success(admission);
   const bool may_run_late = facts_.can_be_late && facts_.wait != WaitState::open && !facts_.is_known_success;
   if (may_run_late && !facts_.has_result)
-    run.database.read(
-        [&](Transaction& transaction) { facts_.has_result = has_proof_of_result(transaction, run.cause.id); });
+    run.database.read([&](Transaction& transaction) {
+      facts_.has_result = has_proof_of_result(transaction, run.cause.id);
+      facts_.is_closed = has_proof_of_closing(transaction, run.cause.id);
+    });
   verdict_ = judge_notice(facts_);
 }
 
@@ -53,16 +66,16 @@ WaitState NoticeRun::wait_state(StepAdmission& admission) const {
 bool NoticeRun::is_known_success(const StepAdmission& admission) const {
   const auto& step = run_.step;
   // Without an id, a payment for a wait that is open again is the next instalment.
-  if (meaning_.payment.empty() && facts_.wait == WaitState::open) return false;
+  if (payment_.empty() && facts_.wait == WaitState::open) return false;
   auto successes = admission.ruling().successes;
   for (const auto& fact : step.finishes.empty() ? admission.facts() : std::span<const history::Fact>())
     if (!fact.type->failure && std::ranges::contains(step.emits(), fact.type->name)) successes.push_back(&fact);
-  if (successes.empty()) return facts_.wait == WaitState::succeeded && meaning_.payment.empty();
+  if (successes.empty()) return facts_.wait == WaitState::succeeded && payment_.empty();
   return std::ranges::any_of(successes, [&](const history::Fact* fact) {
     const auto event = run_.part.parse(fact->type->name, fact->payload);
     const auto& success = success_in(step, *event);
     const auto field = payment_field(success);
-    return (field.empty() ? "" : string_field(success, field)) == meaning_.payment;
+    return (field.empty() ? "" : string_field(success, field)) == payment_;
   });
 }
 
@@ -80,6 +93,8 @@ std::string NoticeRun::objection() const {
       return "its wait is over";
     case NoticeVerdict::park_failure_after_success:
       return "it reports the failure of a payment that has succeeded";
+    case NoticeVerdict::park_unclaimed_success:
+      return "no saga waits for the payment that it reports";
     default:
       return {};
   }
@@ -95,7 +110,7 @@ void NoticeRun::require_payment_field(const Message& notice) const {
     if (std::ranges::any_of(type.fields, &contract::Field::is_payment)) return;
     has_field |= type.find_field(planned.correlation) != nullptr;
   }
-  if (meaning_.payment == (has_field ? run_.part.key_of(notice) : "")) return;
+  if (payment_ == (has_field ? run_.part.key_of(notice) : "")) return;
   throw Error(Disposition::park,
               "step " + run_.step.name + " could not tell a repeated notice from a second payment; " +
                   (has_field ? "let its reader return the notice's " + planned.correlation + ", or " : "") +
@@ -125,9 +140,9 @@ void NoticeRun::check(Message& outcome) const {
   for (auto* success : successes) {
     const auto name = payment_field(*success);
     if (name.empty()) continue;
-    if (string_field(*success, name).empty() && !meaning_.payment.empty())
-      contract::set_key_text(*success, *success->GetDescriptor()->FindFieldByName(name), meaning_.payment);
-    if (string_field(*success, name) != meaning_.payment)
+    if (string_field(*success, name).empty() && !payment_.empty())
+      contract::set_key_text(*success, *success->GetDescriptor()->FindFieldByName(name), payment_);
+    if (string_field(*success, name) != payment_)
       refuse("returns another " + name + " than the payment that " + contract::reader_function(run_.step) +
              " has named; set that field to step.meaning().payment");
   }

@@ -24,6 +24,12 @@ class NoticeRun {
   [[nodiscard]] bool brings_first_result() const {
     return facts_.wait != history::WaitState::open && !facts_.has_result;
   }
+  /// The step runs for a failure after the end of its wait.
+  [[nodiscard]] bool is_late_failure() const {
+    return verdict_ == NoticeVerdict::run_late && !meaning_.has_succeeded();
+  }
+  /// See proof_of_closing().
+  [[nodiscard]] bool is_closed() const { return facts_.is_closed; }
   /// Why the notice is parked, as a clause; empty for other verdicts.
   [[nodiscard]] std::string objection() const;
 
@@ -44,6 +50,7 @@ class NoticeRun {
 
   const StepCalls::Run& run_;
   const Meaning meaning_;
+  const std::string payment_;  ///< empty if the reader has named none
   NoticeFacts facts_;
   NoticeVerdict verdict_ = NoticeVerdict::nothing;
 };

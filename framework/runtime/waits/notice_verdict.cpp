@@ -7,6 +7,7 @@ using enum NoticeVerdict;
 using history::WaitState;
 
 NoticeVerdict judge_success(const NoticeFacts& facts) {
+  if (facts.is_unclaimed) return park_unclaimed_success;
   if (facts.is_known_success) return nothing;
   switch (facts.wait) {
     case WaitState::open:
@@ -21,11 +22,13 @@ NoticeVerdict judge_success(const NoticeFacts& facts) {
 }
 
 NoticeVerdict judge_failure(const NoticeFacts& facts) {
+  if (facts.is_unclaimed) return nothing;
   if (facts.is_known_success) return facts.has_failed ? nothing : park_failure_after_success;
   if (facts.wait == WaitState::open) return facts.can_fail ? run : nothing;
-  // The first failure after a cancellation runs, so that it can close the payment's row.
+  // The first failure after a cancellation runs, so that it can close the payment's row, unless the withdrawal has.
   const bool is_first = facts.wait != WaitState::succeeded && !facts.has_result;
-  return is_first && facts.can_fail && facts.can_be_late ? run_late : nothing;
+  if (!is_first || !facts.can_fail || !facts.can_be_late) return nothing;
+  return facts.is_closed ? end_withdrawal : run_late;
 }
 
 NoticeVerdict judge_meaning(const NoticeFacts& facts) {
@@ -46,6 +49,7 @@ NoticeVerdict judge_meaning(const NoticeFacts& facts) {
 
 NoticeVerdict judge_notice(const NoticeFacts& facts) {
   const auto verdict = judge_meaning(facts);
+  if (facts.is_unclaimed) return verdict;
   if (!facts.has_made_call || verdict == run || verdict == run_late || verdict == park_for_operator) return verdict;
   if (facts.meaning == Meaning::Kind::still_open) return read_again;
   // A capture has happened, so the step has to record its outcome.

@@ -4,6 +4,7 @@
 #include "core/utf8.hpp"
 #include "core/uuid.hpp"
 #include "core/withdrawal.hpp"
+#include "runtime/calls/proof_of_result.hpp"
 #include "runtime/steps/personal_text.hpp"
 
 #include <algorithm>
@@ -85,6 +86,7 @@ bool Withdrawals::confirm(const detail::StepCode& code, const Awaited& one) {
   if (lacks_reference(finisher, *event)) return false;
   bool is_confirmed = false;
   const auto earlier_calls = notes_.begun_calls;
+  const bool was_closed = is_closed(*one.pending);
   is_running_ = notes_.has_code = true;
   calls_.withdraw(retry_for(finisher, *one.pending, run_), [&] {
     try {
@@ -100,7 +102,19 @@ bool Withdrawals::confirm(const detail::StepCode& code, const Awaited& one) {
     return StepCalls::Withdrawn::done;  // nothing is owed either way
   });
   is_running_ = false;
+  if (is_confirmed && !was_closed) note_closed(*one.pending);
   return is_confirmed;
+}
+
+bool Withdrawals::is_closed(const history::Fact& pending) const {
+  bool has_proof = false;
+  if (!run_.cause.is_scenario)
+    run_.database.read([&](Transaction& transaction) { has_proof = has_proof_of_closing(transaction, pending.id); });
+  return has_proof;
+}
+
+void Withdrawals::note_closed(const history::Fact& pending) const {
+  if (!run_.cause.is_scenario) write_proof_of_closing(run_.database, pending.id);
 }
 
 void Withdrawals::retry(const detail::StepCode& code) {
@@ -122,17 +136,30 @@ void Withdrawals::withdraw(const detail::StepCode& code, const PlannedStep& fini
               .retry = retry_for(finisher, pending, run_),
               .lacks_reference = lacks_reference(finisher, *event),
               .earlier_calls = notes_.begun_calls};
+  // After a late failure, a retry only finishes its calls.
+  const bool was_closed = is_closed(pending);
   // The first try runs within another step, which commits even if the try's own changes are undone.
-  if (!cause.withdraws) run_.database.begin_tentative();
-  is_running_ = true;
+  if (!cause.withdraws || was_closed) run_.database.begin_tentative();
+  const auto earlier_changes = notes_.closing_changes;
+  bool closes = false;
+  is_running_ = notes_.has_code = true;
   calls_.withdraw(current.retry, [&] {
     try {
       code.withdraw(finisher.index, *event);
+      closes = notes_.has_code;
       return StepCalls::Withdrawn::done;
     } catch (const std::exception& error) {
-      return after_error(error, current);
+      const auto how = after_error(error, current);
+      closes = how != StepCalls::Withdrawn::later && notes_.closing_changes > earlier_changes;  // those commit
+      return how;
     }
   });
+  if (was_closed) {
+    run_.database.discard_changes();
+    was_undone_ = true;
+  } else if (closes) {
+    note_closed(pending);
+  }
   is_running_ = false;
 }
 

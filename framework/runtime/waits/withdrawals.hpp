@@ -30,7 +30,7 @@ class Withdrawals {
   void retry(const detail::StepCode& code);
 
   [[nodiscard]] bool is_running() const { return is_running_; }
-  /// A withdrawal has failed for now, and its changes have been undone.
+  /// A withdrawal has failed for now or has followed a late failure, and its changes have been undone.
   [[nodiscard]] bool was_undone() const { return was_undone_; }
 
  private:
@@ -50,6 +50,9 @@ class Withdrawals {
   [[nodiscard]] std::vector<Awaited> awaited() const;
   /// True only if the step's function has stopped it. A temporary failure fails the whole run.
   [[nodiscard]] bool confirm(const detail::StepCode& code, const Awaited& one);
+  /// See proof_of_closing().
+  [[nodiscard]] bool is_closed(const history::Fact& pending) const;
+  void note_closed(const history::Fact& pending) const;
   void withdraw(const detail::StepCode& code, const PlannedStep& finisher, const history::Fact& pending);
   /// Called while the error of the step's function is handled. Throws it again if it fails the whole run.
   [[nodiscard]] StepCalls::Withdrawn after_error(const std::exception& error, Try& current);

@@ -166,10 +166,12 @@ std::vector<JobPtr> NoticeIntake::jobs_for(JobSource& poller, std::vector<Waitin
   }
   const auto keys = aggregates_of(readable);
   for (std::size_t i = 0; i < tries.size(); ++i)
-    if (keys[i].empty())
-      unclaimed.push_back(std::make_shared<UnclaimedNoticeJob>(poller, tries[i]));
-    else
+    if (!keys[i].empty())
       jobs.push_back(std::make_shared<NoticeJob>(poller, tries[i], keys[i]));
+    else if (tries[i].is_overdue())  // its reader needs a key, and gets the provider's reference
+      jobs.push_back(std::make_shared<NoticeJob>(poller, tries[i], readable[i].value));
+    else
+      unclaimed.push_back(std::make_shared<UnclaimedNoticeJob>(poller, tries[i]));
   if (!unclaimed.empty()) record_unclaimed(unclaimed);
   return jobs;
 }

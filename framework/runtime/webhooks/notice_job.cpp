@@ -10,6 +10,9 @@
 namespace quadrille::runtime {
 namespace {
 
+/// Marks a notice that was parked for its id, so that an operator's retry runs it.
+constexpr const char* known_id_header = "Quadrille-Notice-Known-Id";
+
 MessagePtr command_of(const NoticeTry& notice) {
   const auto& part = notice.context.part;
   return part.parse(part.step(notice.message.step).declared->input, notice.message.message.payload);
@@ -18,6 +21,7 @@ MessagePtr command_of(const NoticeTry& notice) {
 CommandRequest request_of(const NoticeTry& notice) {
   auto request = NoticeTerms(notice.message).request;
   request.notice = notice.is_stored ? CommandRequest::Notice::stored : CommandRequest::Notice::arriving;
+  if (notice.is_overdue()) request.notice = CommandRequest::Notice::overdue;
   return request;
 }
 
@@ -36,6 +40,10 @@ TimePoint::duration pause_between_checks(const NoticeTerms& terms, TimePoint now
 }  // namespace
 
 PendingName NoticeTry::name() const { return {notice_queue(context.part.name()), message.message_id}; }
+
+bool NoticeTry::is_overdue() const {
+  return is_last && has_reader(context.part, *context.part.step(message.step).declared);
+}
 
 bool NoticeTry::is_current(JobRows& rows) const {
   const auto& row = rows.find_pending(name());
@@ -79,6 +87,7 @@ void NoticeTry::fail(JobRows& rows, const Job& job, Failure failure) {
   if (row.state == Waiting::parked) {
     rows.remove_pending(name());  // which wakes the next one of its stream
     row.version = parked_notice_version;
+    if (job.cause().is_unclaimed) row.waits_for = WaitsFor::saga;  // the event that opens its wait wakes it
   }
   store_notice(rows, *this, row);
 }
@@ -123,24 +132,39 @@ void NoticeTry::report() const {
 NoticeJob::NoticeJob(JobSource& its_source, const NoticeTry& notice, const std::string& key)
     : CommandJob(its_source, notice.context, notice.retry, notice.context.part.step(notice.message.step), key,
                  command_of(notice), request_of(notice), &notice.message),
-      notice_(notice) {
+      notice_(notice),
+      polled_aggregate_(notice.message.aggregate) {
   notice_.message.aggregate = index_key(key);
 }
 
 void NoticeJob::request(RowRequest& rows) {
   CommandJob::request(rows);
+  id_.request(rows);
   rows.pending.insert(notice_.name());
   rows.notice_streams.insert(notice_.message.stream);
   rows.notice_aggregates.insert(notice_.message.aggregate);
 }
 
 bool NoticeJob::admit(JobRows& rows) {
-  if (result.decision() != nullptr || result.failure() != nullptr) return CommandJob::admit(rows);
+  id_history_ = judge_id(rows);
+  const bool is_new = id_history_ == NoticeId::History::none;
+  if (result.decision() != nullptr || result.failure() != nullptr) return CommandJob::admit(rows) && is_new;
   if (!notice_.is_current(rows)) return false;
   if (is_behind_ || wait().may_still_open()) forget_refusal();
   const bool is_admitted = CommandJob::admit(rows);
   is_behind_ = !is_replayed() && is_behind(rows);
-  return is_admitted && !is_behind_;
+  return is_admitted && is_new && !is_behind_;
+}
+
+NoticeId::History NoticeJob::judge_id(JobRows& rows) const {
+  const auto history = id_.history(rows);
+  const bool may_differ = !lacks_reader() || notice_.message.message.headers.contains(known_id_header);
+  return history == NoticeId::History::other_command && may_differ ? NoticeId::History::none : history;
+}
+
+bool NoticeJob::lacks_reader() const {
+  const auto& part = notice_.context.part;
+  return !has_reader(part, *part.step(notice_.message.step).declared);
 }
 
 bool NoticeJob::is_behind(JobRows& rows) const {
@@ -166,7 +190,15 @@ bool NoticeJob::is_behind(JobRows& rows) const {
 void NoticeJob::record(JobRows& rows) {
   CommandJob::record(rows);
   notice_.result = NoticeTry::Result::none;
+  const IdempotencyKeys::Name own{step_name(), NoticeTerms(notice_.message).request.idempotency_key};
+  if (lacks_reader() && rows.new_deliveries.contains(own))
+    for (const auto& mark : id_.mark())
+      if (rows.responses.insert(mark).second) rows.new_deliveries.insert(mark);
   if (!notice_.is_current(rows)) return;
+  // The event that opens its wait names its aggregate, and may have committed while the reader ran.
+  if (const auto& row = rows.find_pending(notice_.name());
+      cause().is_unclaimed && row && row->aggregate != polled_aggregate_)
+    return;
   if (is_behind_) {
     notice_.message.saga_id = joined_saga();
     return notice_.wait_in_line(rows);
@@ -188,10 +220,16 @@ void NoticeJob::wake_next_in_line(JobRows& rows) const {
 
 void NoticeJob::record_try(JobRows& rows) {
   using enum NoticeTry::Result;
-  if (is_replayed()) return notice_.end(rows, *this, duplicate);
+  if (is_replayed() || id_history_ == NoticeId::History::duplicate) return notice_.end(rows, *this, duplicate);
+  if (id_history_ == NoticeId::History::other_command) {
+    notice_.message.message.headers[known_id_header] = "true";
+    return notice_.refuse(rows, *this, wait(), "its id has come before with other fields, and its step has no reader");
+  }
   if (const auto* failure = result.failure()) return notice_.fail(rows, *this, *failure);
   const auto* decision = result.is_admitted() ? result.decision() : nullptr;
   record_refusal(rows.transaction, rows.now);
+  if (decision != nullptr && cause().is_unclaimed)
+    return objection().empty() ? notice_.end(rows, *this, dropped) : notice_.refuse(rows, *this, wait(), {});
   if (decision == nullptr || !objection().empty()) return notice_.refuse(rows, *this, wait(), objection());
   if (!decision->events.empty()) return notice_.end(rows, *this, handled);
   const auto& step = *notice_.context.part.step(step_name()).declared;
@@ -220,6 +258,7 @@ IdempotencyKeys::Name UnclaimedNoticeJob::delivery() const {
 void UnclaimedNoticeJob::request(RowRequest& rows) {
   rows.pending.insert(notice_.name());
   rows.requests.push_back(delivery());
+  NoticeId(notice_.name().first, notice_.message).request(rows);
 }
 
 void UnclaimedNoticeJob::record(JobRows& rows) {
@@ -227,7 +266,9 @@ void UnclaimedNoticeJob::record(JobRows& rows) {
   // The event that opens its wait names its aggregate.
   if (!row || row->aggregate != notice_.message.aggregate || !notice_.is_current(rows)) return;
   // An operator has discarded an earlier delivery, or its saga has been archived since.
-  if (rows.responses.contains(delivery())) return notice_.end(rows, *this, NoticeTry::Result::duplicate);
+  const auto history = NoticeId(notice_.name().first, notice_.message).history(rows);
+  if (rows.responses.contains(delivery()) || history == NoticeId::History::duplicate)
+    return notice_.end(rows, *this, NoticeTry::Result::duplicate);
   if (const auto* failure = result.failure()) return notice_.fail(rows, *this, *failure);
   notice_.refuse(rows, *this, {}, {});
 }

@@ -2,6 +2,7 @@
 
 #include "runtime/commands/command_job.hpp"
 #include "runtime/webhooks/notice_health.hpp"
+#include "runtime/webhooks/notice_id.hpp"
 #include "runtime/webhooks/stored_notice.hpp"
 
 namespace quadrille::runtime {
@@ -19,6 +20,8 @@ struct NoticeTry {
   enum class Result : std::uint8_t { none, pending, handled, duplicate, dropped } result = Result::none;
 
   [[nodiscard]] PendingName name() const;
+  /// If no saga claims it in this try, its reader decides whether it is parked.
+  [[nodiscard]] bool is_overdue() const;
   /// False if another try, another delivery or an operator has been first.
   [[nodiscard]] bool is_current(JobRows& rows) const;
   /// Stores an arriving notice for the poller, unless the store is full.
@@ -53,11 +56,18 @@ class NoticeJob final : public CommandJob {
   [[nodiscard]] std::string joined_saga() const { return cause().id.empty() ? "" : saga_id(); }
   /// Whether an earlier notice of its aggregate has to run first.
   [[nodiscard]] bool is_behind(JobRows& rows) const;
+  /// What the other notices with its id mean for this one.
+  [[nodiscard]] NoticeId::History judge_id(JobRows& rows) const;
+  /// No reader can tell whether its notices with one id are news or repetitions.
+  [[nodiscard]] bool lacks_reader() const;
   void record_try(JobRows& rows);
   /// Makes the notices due that have waited for this one, once it has left the line.
   void wake_next_in_line(JobRows& rows) const;
 
   NoticeTry notice_;
+  const NoticeId id_{notice_.name().first, notice_.message};
+  const std::string polled_aggregate_;
+  NoticeId::History id_history_ = NoticeId::History::none;
   bool is_behind_ = false;
   std::promise<NoticeTry::Result> result_;
 };

@@ -2,7 +2,9 @@
 
 #include "contract/identity.hpp"
 #include "contract/key_field.hpp"
+#include "contract/message_value.hpp"
 #include "core/key.hpp"
+#include "core/sha256.hpp"
 #include "core/strict_json.hpp"
 #include "core/uuid.hpp"
 #include "http/body.hpp"
@@ -64,7 +66,9 @@ Notice read_notice(const Part& part, const Edge::NoticeRoute& route, const Webho
   return {.step = &step,
           .command = command.SerializeAsString(),
           .value = key,
-          .idempotency_key = options.id == no_id ? "\nnotice " + id : webhook_key(route.path, id),
+          .idempotency_key = options.id == no_id
+                                 ? "\nnotice " + id
+                                 : webhook_key(route.path, id) + sha256(contract::canonical_bytes(command)),
           .keep = options.keep,
           .may_be_dropped = options.may_be_dropped,
           .has_id = options.id != no_id};
@@ -84,8 +88,7 @@ void check_notice_routes(const Part& part, const Edge& edge) {
             "name a step whose command is " + std::string(route.command->GetTypeName()));
     require(options.verify != nullptr,
             "set `verify` to a check of the signature, such as those in quadrille/signature.hpp");
-    const bool has_reader = std::ranges::contains(part.participant().quadrille_readers, step.name);
-    require(!step.may_have_reader() || !step.finishes.empty() || has_reader || !options.when.empty(),
+    require(!step.may_have_reader() || has_reader(part, step) || !options.when.empty(),
             "say which webhooks end the wait of " + step.name + ". For a payment, add Meaning " +
                 contract::reader_function(step) + "(const " + std::string(route.command->GetDescriptor()->name()) +
                 "&, Reader&) override. For a wait without money, select them with .when = {{\"type\", \"approved\"}}");

@@ -7,6 +7,8 @@
 #include "runtime/waits/notice_waits.hpp"
 #include "telemetry/sampler.hpp"
 
+#include <algorithm>
+
 namespace quadrille::runtime {
 namespace {
 
@@ -43,6 +45,10 @@ WaitingMessage notice_row(const Part& part, const Notice& notice, TimePoint now,
           .first_failed_at = now,
           .message = std::move(message),
           .kind = PendingKind::notice};
+}
+
+bool has_reader(const Part& part, const contract::Step& step) {
+  return !step.finishes.empty() || std::ranges::contains(part.participant().quadrille_readers, step.name);
 }
 
 NoticeTerms::NoticeTerms(const WaitingMessage& row)

@@ -28,6 +28,9 @@ struct Notice {
 /// The version of a parked notice. It is the last of its stream, so that it does not hold up a later payment.
 inline constexpr std::uint64_t parked_notice_version = std::uint64_t{1} << 62U;
 
+/// Whether the step has a function that says what its notices mean.
+[[nodiscard]] bool has_reader(const Part& part, const contract::Step& step);
+
 /// What a row of notice_row() holds besides its command.
 struct NoticeTerms {
   explicit NoticeTerms(const WaitingMessage& row);

@@ -8,4 +8,5 @@ quadrille_tests(http_api_tests IN system_test SOURCES overload_test.cpp slow_lis
 quadrille_tests(ports_tests IN ports_test
   SOURCES caller_test.cpp concurrent_work_test.cpp later_result_test.cpp wait_rules_test.cpp notice_test.cpp signature_test.cpp
           own_wait_test.cpp inquiries_test.cpp end_event_test.cpp event_shapes_test.cpp masked_rerun_test.cpp list_test.cpp
+          notice_meaning_test.cpp
   DEPS ${libraries} quadrille::lookup quadrille::provider quadrille::recover)

@@ -16,7 +16,9 @@ struct Sales : steps::Sales {
     return requested;
   }
   Meaning read_confirm(const PaymentNotice&, Reader& reader) override { return reader.succeeded(""); }
-  Meaning read_book(const TransferNotice&, Reader& reader) override { return reader.succeeded(""); }
+  Meaning read_book(const TransferNotice& notice, Reader& reader) override {
+    return reader.succeeded(names_its_key ? notice.sale_id() : "");
+  }
   Paid confirm(const PaymentNotice& notice, Step&) override {
     if (is_broken) throw std::runtime_error("no account of " + notice.payer());
     return {};
@@ -25,6 +27,7 @@ struct Sales : steps::Sales {
   Lapsed cancel(const CancelSale&, Step&) override { return {}; }
 
   std::atomic<bool> is_broken = false;
+  std::atomic<bool> names_its_key = false;
 };
 
 /// The service Sales with its HTTP API.

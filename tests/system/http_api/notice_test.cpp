@@ -122,7 +122,8 @@ TEST_F(Notices, InvalidSignaturesAreReportedWithoutACriticalAlert) {
   if (!service_) FAIL();
   service_->health().report("webhooks", service_->webhook_failure());  // as the program's periodic check does
   EXPECT_THAT(get("/metrics").body, HasSubstr("webhooks_at_risk{participant=\"counter\"} 1"));
-  EXPECT_THAT(get("/ready").body, HasSubstr("invalid signature"));
+  EXPECT_EQ(body_of("/ready")["webhooks"], "failing");
+  EXPECT_THAT(service_->health().readiness().reasons.at("webhooks"), HasSubstr("invalid signature"));
   EXPECT_THAT(get("/metrics").body, ::testing::Not(HasSubstr("check=\"webhooks\"")));
 }
 
@@ -173,6 +174,15 @@ TEST_F(Notices, ReportOfAPaymentThatSucceededAtOnceIsNotParked) {
   ASSERT_TRUE(reaches("1", "Bought Paid"));
   EXPECT_EQ(deliver("/transfers", R"({"sale_id": "1"})").status, 200);
   EXPECT_TRUE(counts("duplicate", 1));
+  EXPECT_TRUE(stores(0));
+}
+
+TEST_F(Notices, AReaderMayNameThePaymentByTheKeyOfItsSaga) {
+  sales_.names_its_key = true;
+  start();
+  open_sale("1");
+  for (int copy = 0; copy < 2; ++copy) EXPECT_EQ(deliver("/transfers", R"({"sale_id": "1"})").status, 200);
+  EXPECT_TRUE(reaches("1", "Bought Requested Paid"));
   EXPECT_TRUE(stores(0));
 }
 

@@ -134,21 +134,21 @@ TEST_F(Cancel, TurnsAnOrchestratorRoundUntilItCommandsThePivot) {
   EXPECT_EQ(world.state(saga), quadrille::history::State::completed);
 }
 
-TEST_F(Cancel, ByAnOperatorHasTheirReason) {
+TEST_F(Cancel, ByAnOperatorKeepsTheirNoteFromTheClient) {
   start_shop();
   send<Buy>("id: '1' cents: 300");
   ASSERT_TRUE(operator_of("order").fire_timer(saga, "Expire"));
   send<Buy>("id: '2' cents: 300");
   world.advance(1h);
-  EXPECT_THAT(reasons<Cancelled>(), ElementsAre("cancelled by an operator: Zoë called, a=b", "timed out"));
+  EXPECT_THAT(reasons<Cancelled>(), ElementsAre("cancelled by an operator", "timed out"));
 }
 
-TEST_F(Cancel, OfAnOrchestratorByAnOperatorHasTheirReason) {
+TEST_F(Cancel, OfAnOrchestratorByAnOperatorKeepsTheirNoteFromTheClient) {
   start_trips();
   send<pending_orchestrated::BookTrip>("id: '1'");
   ASSERT_TRUE(operator_of("trip").give_up(saga, "TimeOut"));
   world.advance(1min);
-  EXPECT_THAT(reasons<pending_orchestrated::TripCancelled>(), ElementsAre("cancelled by an operator: Zoë called, a=b"));
+  EXPECT_THAT(reasons<pending_orchestrated::TripCancelled>(), ElementsAre("cancelled by an operator"));
 }
 
 TEST(OperatorReason, IsCutBetweenCharactersAndCannotComeFromACaller) {

@@ -427,7 +427,7 @@ void add_saga(CLI::App& app, int& exit_code) {
           "Discard a saga's only parked message. Its step never runs, and blocked messages proceed.");
   add_batch_act(*command, options, exit_code, "cancel",
           "Request cancellation of a saga. Fires the timer that asks the pivot's owner to cancel. Refused once the "
-          "pivot has decided. If the saga has the option `cancel`, --why goes into its end event, which clients may see.");
+          "pivot has decided.");
   add_postpone(*command, options, exit_code);
   add_resolve(*command, options, exit_code);
   add_actions(*command, options, exit_code);

@@ -109,7 +109,7 @@ class Expiry {
                            std::to_string(piece)};
     while (query(*database.store,
                  "DELETE FROM quadrille.idempotency_keys WHERE ctid = ANY (ARRAY(SELECT ctid FROM "
-                 "quadrille.idempotency_keys WHERE request_hash = $1 AND expires_at < $2::timestamptz AND "
+                 "quadrille.idempotency_keys WHERE starts_with(request_hash, $1) AND expires_at < $2::timestamptz AND "
                  "expires_at > now() + interval '1 year' LIMIT $3::bigint)) RETURNING 1",
                  parameters)
                .size() == piece)
