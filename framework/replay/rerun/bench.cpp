@@ -4,6 +4,7 @@
 #include "quadrille/error.hpp"
 #include "replay/rerun/compare.hpp"
 #include "replay/rerun/recorded_outcome.hpp"
+#include "runtime/calls/proof_of_result.hpp"
 #include "runtime/records/effect_step.hpp"
 #include "runtime/records/step_recorder.hpp"
 
@@ -46,6 +47,24 @@ std::vector<const control::v1::Effect*> calls_of_other_runs(const Plan& plan, co
       if (effect.function() == "outside" && suffix_of(*item.run) == suffix_of(planned)) calls.push_back(&effect);
   }
   return calls;
+}
+
+/// The pending events whose payments the withdrawals of this run have closed.
+std::vector<std::string> closed_payments(const runtime::CallJournal& journal, Transaction& transaction) {
+  std::vector<std::string> ids;
+  for (const auto& withdrawal : journal.withdrawals)
+    if (auto id = timer_in(withdrawal.retry).causation_id; runtime::has_proof_of_closing(transaction, id))
+      ids.push_back(std::move(id));
+  return ids;
+}
+
+void note_closed(std::span<const std::string> pending_ids, Store& store) {
+  for (const auto& id : pending_ids) {
+    const auto transaction = store.begin();
+    runtime::OpenTransaction database(*transaction);
+    if (!runtime::has_proof_of_closing(*transaction, id)) runtime::write_proof_of_closing(database, id);
+    transaction->commit();
+  }
 }
 
 }  // namespace
@@ -129,6 +148,7 @@ Did Bench::run(const PlannedRun& planned, Watch watch, TimePoint at, Keep keep) 
   participant_.watch(did.watch);
   clock_.set(at);
   auto transaction = store_->begin();
+  std::vector<std::string> closed;
   try {
     if (planned.record != nullptr) store_snapshot(part_, *planned.record, *transaction);
     runtime::UnitOfWork unit(part_, *transaction, {}, step_time);
@@ -140,6 +160,7 @@ Did Bench::run(const PlannedRun& planned, Watch watch, TimePoint at, Keep keep) 
       for (const auto& timer : runtime::timer_effects(part_, *planned.step, types))
         did.watch.effects.match(did.watch.performed.emplace_back(timer));
     if (unit.tally().runs.back()->is_discarded) keep = Keep::never;
+    closed = closed_payments(unit.journal(), *transaction);
   } catch (const Error& error) {
     did.error = error.what();
     did.later = error.disposition() == Disposition::retry;
@@ -150,6 +171,8 @@ Did Bench::run(const PlannedRun& planned, Watch watch, TimePoint at, Keep keep) 
   const bool keeps = did.error.empty() && (keep == Keep::always || (keep == Keep::if_silent && did.said.empty()));
   participant_.end_run(keeps);
   if (keeps) transaction->commit();
+  transaction.reset();
+  note_closed(closed, *store_);  // even if the recorded events replace this run's, a later failure is a repetition
   return did;
 }
 

@@ -5,7 +5,6 @@
 #include "contract/key_field.hpp"
 #include "contract/later_results.hpp"
 #include "contract/orchestration.hpp"
-#include "core/sql_shape.hpp"
 #include "core/trace_context.hpp"
 #include "core/utf8.hpp"
 #include "quadrille/detail/provider_stand_in.hpp"
@@ -31,9 +30,9 @@ MessagePtr repeated_refusal(const contract::Step& step, const history::Ruling& r
   return outcome;
 }
 
+/// Each statement counts, because a SELECT can call a function that writes.
 bool is_change(const control::v1::Effect& effect) {
-  if (effect.function() == "sql") return !shape_of(effect.argument(0)).only_reads();
-  return std::ranges::contains(std::array{"add", "hold", "release", "settle"}, effect.function());
+  return std::ranges::contains(std::array{"sql", "add", "hold", "release", "settle"}, effect.function());
 }
 
 }  // namespace

@@ -87,6 +87,7 @@ bool Withdrawals::confirm(const detail::StepCode& code, const Awaited& one) {
   bool is_confirmed = false;
   const auto earlier_calls = notes_.begun_calls;
   const bool was_closed = is_closed(*one.pending);
+  const auto earlier_changes = notes_.closing_changes;
   is_running_ = notes_.has_code = true;
   calls_.withdraw(retry_for(finisher, *one.pending, run_), [&] {
     try {
@@ -102,7 +103,7 @@ bool Withdrawals::confirm(const detail::StepCode& code, const Awaited& one) {
     return StepCalls::Withdrawn::done;  // nothing is owed either way
   });
   is_running_ = false;
-  if (is_confirmed && !was_closed) note_closed(*one.pending);
+  if (is_confirmed && !was_closed && notes_.closing_changes > earlier_changes) note_closed(*one.pending);
   return is_confirmed;
 }
 
@@ -141,23 +142,20 @@ void Withdrawals::withdraw(const detail::StepCode& code, const PlannedStep& fini
   // The first try runs within another step, which commits even if the try's own changes are undone.
   if (!cause.withdraws || was_closed) run_.database.begin_tentative();
   const auto earlier_changes = notes_.closing_changes;
-  bool closes = false;
-  is_running_ = notes_.has_code = true;
+  auto how = StepCalls::Withdrawn::done;
+  is_running_ = true;
   calls_.withdraw(current.retry, [&] {
     try {
       code.withdraw(finisher.index, *event);
-      closes = notes_.has_code;
-      return StepCalls::Withdrawn::done;
     } catch (const std::exception& error) {
-      const auto how = after_error(error, current);
-      closes = how != StepCalls::Withdrawn::later && notes_.closing_changes > earlier_changes;  // those commit
-      return how;
+      how = after_error(error, current);
     }
+    return how;
   });
   if (was_closed) {
     run_.database.discard_changes();
     was_undone_ = true;
-  } else if (closes) {
+  } else if (how != StepCalls::Withdrawn::later && notes_.closing_changes > earlier_changes) {
     note_closed(pending);
   }
   is_running_ = false;

@@ -96,23 +96,26 @@ class Auditor {
     subtract("book", path, successes);
     const bool has_failure_notice = payment != bank_.payments.end() && payment->second.sends_notices &&
                                     payment->second.status != "succeeded" && !listed_.contains({path, "charge"});
-    subtract("decline", path, has_failure_notice ? 1 : declines);
+    // Of a withdrawal and a later failure, only the first that changes something keeps its changes.
+    const bool is_closed_by_failure = has_failure_notice && has_marks("decline", path);
+    subtract("decline", path, has_failure_notice && !has_marks("withdraw", path) ? 1 : declines);
     subtract("refund", path, is_sold(path) ? 0 : successes);
     if (evidence_.count("Pending", path) > 0 && evidence_.count("Charged", path) + declines == 0)
-      subtract_withdrawal(path);
+      subtract_withdrawal(path, is_closed_by_failure ? 0 : 1);
     if (!is_sold(path) || !mix_.body("book", path).counts) return;
     ++resources_["stock"];
     ++resources_["credit " + order_of(path)];
   }
   /// A withdrawal that the bank has applied runs to its end once. A refused one keeps what it wrote before its call.
-  void subtract_withdrawal(const std::string& path) {
-    const auto mark = "withdraw " + path;
+  void subtract_withdrawal(const std::string& path, std::int64_t kept_runs) {
     const auto body = mix_.body("withdraw", path);
     const bool may_have_written = body.calls == 0 || body.writes_first || is_at_most_once(path);
-    if (bank_.applied.contains({path, "withdraw"}))
-      subtract("withdraw", path, 1);
-    else if (may_have_written && rows_[mark] + resources_[mark] > 0)
-      subtract_marks("withdraw", path, 1);
+    const bool is_applied = bank_.applied.contains({path, "withdraw"});
+    if (is_applied) expect_calls("withdraw", path);
+    if (is_applied || (may_have_written && has_marks("withdraw", path))) subtract_marks("withdraw", path, kept_runs);
+  }
+  bool has_marks(const std::string& function, const std::string& path) {
+    return rows_[function + " " + path] + resources_[function + " " + path] > 0;
   }
   void subtract_marks(const std::string& function, const std::string& path, std::int64_t runs) {
     const auto body = mix_.body(function, path);
@@ -121,8 +124,11 @@ class Auditor {
   }
   void subtract(const std::string& function, const std::string& path, std::int64_t runs) {
     subtract_marks(function, path, runs);
+    if (runs > 0) expect_calls(function, path);
+  }
+  void expect_calls(const std::string& function, const std::string& path) {
     const auto body = mix_.body(function, path);
-    if (runs == 0 || body.calls == 0) return;
+    if (body.calls == 0) return;
     const std::pair last{path, body.calls > 1 ? "mail-after-" + function : function};
     expect(bank_.applied.contains(last) || listed_.contains(last),
            "the call " + last.second + " " + path + " is neither applied nor listed");

@@ -182,7 +182,7 @@ TEST_F(LaterResults, WithdrawalRunsToItsEndAfterTheFailureHasArrived) {
   EXPECT_EQ(total("after"), "1");
 }
 
-TEST_F(LaterResults, FirstFailureAfterACancellationCommitsOnceUnlessTheWithdrawalHas) {
+TEST_F(LaterResults, FirstFailureAfterACancellationCommitsOnceAlsoWhileTheWithdrawalIsRetried) {
   garage_.on_failure = [](Step& step) { step.give("credit/" + step.key(), 1); };
   settings_.max_attempts = 2;
   start(garage_);
@@ -193,7 +193,7 @@ TEST_F(LaterResults, FirstFailureAfterACancellationCommitsOnceUnlessTheWithdrawa
     for (const auto* status : {"failed", "failed", "paid"}) notify(id, status);
     ASSERT_EQ(parked(), "");
     EXPECT_TRUE(records(id, "LateChargeUndone"));
-    EXPECT_EQ(total("credit/" + id), id == "busy" ? "1" : "0");
+    EXPECT_EQ(total("credit/" + id), "1");
   }
 }
 
