@@ -135,7 +135,7 @@ async function run() {
 
   operator.isNeglecting = false;
   await alongside(() => waitUntilNone('these orders to finish and to leave the lists', unfinished), operate);
-  for (const [id, status] of cancellations) if (status === 202) await cancel(id);
+  for (const {id, account} of orders) if (cancellations.get(id) === 202) await cancel(id, account);
   await sleep(10_000); // a repeated notice may still cause a second refund
   const violations = [...await auditMoney(shop, provider, orders), ...await auditStock(shop, orders, initialStock),
     ...await auditLists(shop, orders), ...await auditCancellations(shop, cancellations), ...webhooks.errors, ...shop.crashes];
